@@ -48,8 +48,8 @@ package final class ClaimWaiters: Sendable {
         mutating func reserve(_ request: Request, in cluster: ClusterState) -> Share {
             var (share, left) = (Share(), request.limit)
             for queue in request.queues {
-                for (jobClass, free) in free(in: queue, of: cluster) where left > 0 && request.filter.accepts(jobClass)
-                {
+                for (jobClass, free) in free(in: queue, of: cluster)
+                where left > 0 && request.filter.accepts(jobClass, in: cluster) {
                     let count = min(left, free)
                     (share[jobClass], left) = (count, left - count)
                     reserved[jobClass, default: 0] += count
@@ -123,7 +123,7 @@ package final class ClaimWaiters: Sendable {
                 for number in line {
                     if free.isEmpty { break }
                     guard let waiter = state.waiters[number],
-                        free.contains(where: { waiter.request.filter.accepts($0.jobClass) })
+                        free.contains(where: { waiter.request.filter.accepts($0.jobClass, in: current) })
                     else { continue }
                     woken.append((waiter, state.reserve(waiter.request, in: current)))
                     _ = state.remove(number)

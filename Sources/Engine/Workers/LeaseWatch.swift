@@ -82,7 +82,7 @@ package final class LeaseWatch: Sendable {
     }
 
     private func check(in term: Term) async {
-        let jobs = Array(cluster.state.leasedJobs.map(\.record))
+        let jobs = Array(cluster.state.leasedJobs.map(\.record)) + cluster.state.leasedReplays.map(\.record)
         // A leader without a quorum misses the heartbeats that other nodes receive.
         guard !jobs.isEmpty, !cluster.isFenced else {
             return clock.withLock { $0 = LeaseClock() }

@@ -9,6 +9,8 @@ package enum WorkerError: Error, Sendable {
     case staleLease(TaskStatus?)
     /// The lease has ended during a model call.
     case modelCallClosed
+    /// The lease of a dry replay can only read.
+    case dryReplay
     case budgetExhausted
     /// Other model calls have kept the rest of the budget reserved until the timeout.
     case budgetReserved
@@ -35,7 +37,8 @@ package enum WorkerError: Error, Sendable {
         switch self {
         case .tooLarge, .write(.tooLarge): true
         case .staleLease, .modelCallClosed, .budgetExhausted, .budgetReserved, .invalid, .storedResponseDamaged,
-            .responseStoredByOtherCall, .noFileStore, .value, .payload, .read, .write, .rejected, .unexpectedOutcome:
+            .responseStoredByOtherCall, .noFileStore, .value, .payload, .read, .write, .rejected, .unexpectedOutcome,
+            .dryReplay:
             false
         }
     }
@@ -51,7 +54,7 @@ package enum WorkerError: Error, Sendable {
             .rejected(.noCluster), .rejected(.invalid(field: "machine_version")):
             true
         case .staleLease, .modelCallClosed, .budgetExhausted, .budgetReserved, .tooLarge, .invalid,
-            .storedResponseDamaged, .value, .rejected:
+            .storedResponseDamaged, .value, .rejected, .dryReplay:
             false
         }
     }

@@ -13,6 +13,8 @@ package enum WorkerOutcome: Sendable {
     case result(data: [UInt8], file: AgentResult.DataFile?, summary: String, output: String, quality: Double)
     /// - Parameter retryMilliseconds: nil for the default backoff.
     case error(message: String, mayRetry: Bool, retryMilliseconds: UInt64?)
+    /// The replay has left the stored path, so another attempt would too.
+    case diverged(message: String)
     /// The worker stops; another one continues at once.
     case release
 
@@ -25,6 +27,9 @@ package enum WorkerOutcome: Sendable {
         case .release:
             (command.outcomeCode, command.sparesAttempt) = (.retry, true)
             return command
+        case .diverged(let message):
+            report = StepRunner.failed(message, after: 0)
+            report.failure?.reasonCode = .diverged
         case .error(let message, let mayRetry, let delay):
             report = StepRunner.failed(message, after: 0)
             if job.record.lease.isOverBudget {

@@ -1,10 +1,10 @@
 import AgentRuntime
-import ClusterState
+package import ClusterState
 import Orchestration
 import Raft
 import Synchronization
 
-/// The workers that are asking any node for jobs. For display only: nothing is decided by it.
+/// The workers that are asking any node for jobs. Apply decides nothing by it.
 package final class WorkerPresence: Sendable {
     package struct Worker: Codable, Hashable, Sendable {
         package var tenant: String
@@ -12,12 +12,17 @@ package final class WorkerPresence: Sendable {
         package var queues: [String]
         /// Nil if it takes the steps of all agents, or has too many to report.
         var agents: [String]?
+        /// These two are optional, because nodes of earlier releases do not report them.
+        package var version: String?
+        var supportsDryReplay: Bool?
 
-        package init(tenant: String, name: String, queues: [String], agents: [String] = []) {
-            self.agents = (1...WorkerPresence.agentsPerWorker).contains(agents.count) ? agents : nil
+        package init(_ claim: JobsClaimed, tenant: String) {
             self.tenant = tenant
-            self.name = name
-            self.queues = queues
+            name = claim.worker
+            queues = claim.queues
+            agents = (1...WorkerPresence.agentsPerWorker).contains(claim.agents.count) ? claim.agents : nil
+            version = claim.version.isEmpty ? nil : claim.version
+            supportsDryReplay = claim.supportsDryReplay ? true : nil
         }
     }
 
@@ -50,10 +55,35 @@ package final class WorkerPresence: Sendable {
 
     package func workers(tenant: String) -> [Worker] { state.withLock { $0.seen.keys.filter { $0.tenant == tenant } } }
 
-    package func serves(_ queue: String, agent: String? = nil, tenant: String) -> Bool {
+    /// - Parameter version: empty for any.
+    package func serves(
+        _ queue: String, agent: String? = nil, version: String = "", withDryReplay: Bool = false, tenant: String
+    ) -> Bool {
         workers(tenant: tenant).contains { worker in
             worker.queues.contains(queue) && agent.flatMap { worker.agents?.contains($0) } != false
+                && (version.isEmpty || worker.version == version) && (!withDryReplay || worker.supportsDryReplay == true)
         }
+    }
+
+    /// Whether a worker of this version asks for jobs or holds a lease. Before it returns false, it waits for the next
+    /// reports of the other nodes: the worker or this node may have just started.
+    package func findsWorker(
+        of queue: String, agent: String? = nil, version: String, withDryReplay: Bool = false, tenant: String
+    ) async -> Bool {
+        func isHeld(_ job: JobView) -> Bool {
+            job.task.key.tenant == tenant && job.record.queue == queue && job.record.lease.version == version
+                && (!withDryReplay || job.record.lease.supportsDryReplay)
+        }
+        let deadline = ContinuousClock.now + Self.interval * 1.25
+        repeat {
+            if serves(queue, agent: agent, version: version, withDryReplay: withDryReplay, tenant: tenant)
+                || cluster.state.leasedReplays.contains(where: isHeld) || cluster.state.leasedJobs.contains(where: isHeld)
+            {
+                return true
+            }
+            try? await Task.sleep(for: Self.interval / 8)
+        } while ContinuousClock.now < deadline && !Task.isCancelled
+        return false
     }
 
     package func run() async {

@@ -7,6 +7,7 @@ package struct WorkerService: Sendable {
     package let waiters: ClaimWaiters
     package let leases: LeaseWatch
     package let presence: WorkerPresence
+    package let replays: DryReplays
     private let cluster: any ClusterService
 
     package init(cluster: any ClusterService, registry: MetricsRegistry, logger: Logger) {
@@ -14,6 +15,7 @@ package struct WorkerService: Sendable {
         waiters = ClaimWaiters(cluster: cluster)
         leases = LeaseWatch(cluster: cluster, registry: registry, logger: logger)
         presence = WorkerPresence(cluster: cluster)
+        replays = DryReplays(cluster: cluster)
     }
 
     /// Wakes waiting claims, and receives heartbeats and presence reports, until it is cancelled.

@@ -13,7 +13,10 @@ import Workers
 /// All that a worker needs to run a step, or to continue it.
 struct JobDocument {
     private let job: JobView
-    private let lease: LeaseToken
+    /// Nil in an export.
+    private let lease: LeaseToken?
+    private let instructions: Instructions?
+    private let features: [String]
     private let agent: AgentSpec?
     private let deadline: WallTime?
     private let budgetLeft: UInt64?
@@ -26,13 +29,15 @@ struct JobDocument {
     /// The parameters and inputs are left out, and the worker fetches them with another call.
     private var isDeferred = false
 
-    init(_ job: JobView, lease: LeaseToken, in state: ClusterState, _ tasks: TaskReader) {
+    init(_ job: JobView, lease: LeaseToken?, in state: ClusterState, _ tasks: TaskReader) {
         let (key, record) = (job.task.key, job.task.record)
         (self.job, self.lease) = (job, lease)
         agent = state.agent(tenant: key.tenant, id: job.plan.agent)?.record.spec
         deadline =
             record.deadlineAt == 0
             ? nil : tasks.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
+        instructions = state.instructions(ofStep: job.record.step, of: job.task)
+        features = state.supportsWorkerVersions ? ["divergence"] : []
         budgetLeft = state.remainingBudget(of: key)?.left
         let hasNotes =
             record.stream.parts > 0 && !state.streamNotes(ofStep: job.record.step, of: key, in: 0..<1).isEmpty
@@ -61,7 +66,7 @@ struct JobDocument {
             let value = try await Problem.offLoop { try await values.result(file, of: owner) }
             inputs[place].json.replaceSubrange(null.indices, with: value)
         }
-        guard hasCheckpoints, !job.record.lease.isProtocolTwo else { return }
+        guard hasCheckpoints, lease != nil, !job.record.lease.isProtocolTwo else { return }
         for view in state.checkpoints(of: job.task.key, step: job.record.step)
         where view.isApproval ? !view.record.approvedBy.isEmpty : view.record.details.contentCode == .value {
             guard !view.record.isModelResponse else { continue }
@@ -107,12 +112,15 @@ struct JobDocument {
         let (spec, plan) = (job.task.spec, job.plan)
         return JSONWriter.document { json in
             json.object { json in
-                json.field("lease", lease.text)
+                if let lease { json.field("lease", lease.text) }
                 json.field("lease_seconds", job.record.lease.timeoutMilliseconds / 1_000)
                 json.field("task_id", job.task.key.id)
                 json.field("step", plan.id)
                 json.field("agent", plan.agent)
                 json.field("queue", plan.queue)
+                json.field("version", version: job.record.version)
+                json.field("dry_replay", job.isDryReplay)
+                json.field("features", strings: features)
                 json.field("attempt", job.record.claims)
                 json.field("idempotency_key", "\(job.task.key.id).\(job.task.record.runAttempt).\(job.record.step)")
                 json.field("title", spec.title)
@@ -120,8 +128,8 @@ struct JobDocument {
                 json.field("task_type", spec.taskType)
                 json.field("target", spec.target.isEmpty ? nil : spec.target)
                 json.field("created_by", spec.createdBy)
-                json.field("prompt", agent?.prompt ?? "")
-                json.field("model", agent?.model.isEmpty == false ? agent?.model : ModelChoice.automatic)
+                json.field("prompt", instructions?.prompt ?? "")
+                json.field("model", instructions?.model.isEmpty == false ? instructions?.model : ModelChoice.automatic)
                 json.field("deadline", deadline?.rfc3339)
                 json.field("budget_left_usd", decimal: budgetLeft, digits: 6)
                 json.field("traceparent", Telemetry.TraceContext(spec.trace)?.traceparent)

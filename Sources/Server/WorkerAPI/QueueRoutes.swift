@@ -11,14 +11,6 @@ package import Workers
 
 /// Shows the worker queues and their workers.
 package struct QueueRoutes: RouteGroup, RequestHandler {
-    /// A worker that is asking for jobs, or holds a lease.
-    private struct Worker {
-        var name: String
-        var queues: Set<String> = []
-        var isPolling: Bool = false
-        var jobs: [JobView] = []
-    }
-
     private static let shownJobs: Int = 20
 
     package let context: APIContext
@@ -80,18 +72,8 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
             })
     }
 
-    private func workers(of tenant: String, in state: ClusterState) -> [Worker] {
-        var workers: [String: Worker] = [:]
-        for seen in presence.workers(tenant: tenant) {
-            workers[seen.name, default: Worker(name: seen.name)].queues.formUnion(seen.queues)
-            workers[seen.name]?.isPolling = true
-        }
-        for job in state.leasedJobs where job.task.key.tenant == tenant {
-            let name = job.record.lease.worker
-            workers[name, default: Worker(name: name)].queues.insert(job.record.queue)
-            workers[name]?.jobs.append(job)
-        }
-        return workers.values.sorted { $0.name < $1.name }
+    private func workers(of tenant: String, in state: ClusterState) -> [LiveWorker] {
+        LiveWorker.all(of: tenant, in: state, presence)
     }
 
     private func change(_ call: Call) async throws(Problem) -> Answer {
@@ -135,6 +117,9 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
                 json.field("running", counts.running)
                 json.field("workers", workers.count { $0.queues.contains(queue) })
                 json.field("max_per_minute", state.queue(tenant: call.tenant, name: queue).perMinute)
+                let deployment = state.queue(tenant: call.tenant, name: queue).deployment
+                json.field("current_version", version: deployment.current)
+                json.canary(of: deployment)
                 let next = state.firstJob(tenant: call.tenant, queue: queue)
                 json.field("next_waiting_since", next.map { WallTime(unsigned: $0.record.offeredWall).rfc3339 })
             }
@@ -144,19 +129,20 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
     private func listWorkers(_ call: Call) async throws(Problem) -> Answer {
         let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
         let access = QueueAccess(call.caller, in: state)
-        var shown: [Worker] = []
+        var shown: [LiveWorker] = []
         for var worker in workers(of: call.tenant, in: state) {
             worker.queues = worker.queues.filter(access.shows)
             guard !worker.queues.isEmpty else { continue }
             worker.jobs = try await visibility(for: call)?.shown(worker.jobs, of: \.task.spec.ownership) ?? worker.jobs
             shown.append(worker)
         }
-        let page = request.page(of: shown, id: \.name)
+        let page = request.page(of: shown, id: \.id)
         return page.answer("workers", from: state, to: call) { json, worker in
             let oldest = worker.jobs.sorted { $0.record.lease.claimedWall < $1.record.lease.claimedWall }.prefix(
                 Self.shownJobs)
             json.object { json in
                 json.field("name", worker.name)
+                json.field("version", version: worker.version)
                 json.field("queues", strings: worker.queues.sorted())
                 json.field("polling", worker.isPolling)
                 json.field("running", worker.jobs.count)

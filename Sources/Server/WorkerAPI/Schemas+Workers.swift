@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import ClusterState
 import JSON
 import Workers
@@ -21,7 +22,7 @@ extension Schemas {
         ),
         ("WorkName", underLease(["name": checkpointName])), ("WorkLog", underLease(["lines": logLines])),
         ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
-        ("Job", job), ("Jobs", record(["jobs": list(of: reference("Job"))])),
+        ("Job", record(jobFields)), ("Jobs", record(["jobs": list(of: reference("Job"))])),
     ]
 
     /// An invalid body fails only its own call, so the elements can be anything.
@@ -38,6 +39,7 @@ extension Schemas {
             record([
                 "name": string, "agents": list(of: string), "waiting": integer, "delayed": integer, "running": integer,
                 "workers": integer, "max_per_minute": integer, "next_waiting_since": nullable(time),
+                "current_version": nullable(string), "canary": canary,
             ])
         ),
         (
@@ -50,7 +52,7 @@ extension Schemas {
         (
             "Worker",
             record([
-                "name": string, "queues": list(of: string), "running": integer,
+                "name": string, "queues": list(of: string), "running": integer, "version": nullable(string),
                 "polling": ["type": "boolean", "description": "It is asking for more steps."],
                 "steps": [
                     "type": "array", "items": record(["task_id": string, "step": string, "claimed_at": time]),
@@ -85,23 +87,35 @@ extension Schemas {
 
     private static let checkpointPage: JSONValue = record(
         [
-            "checkpoints": list(
-                of: record(
-                    ["name": string, "call": nullable(string), "sequence": integer],
-                    optional: [
-                        "value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean,
-                    ])),
-            "approvals": approvals, "rejections": rejections, "next_cursor": nullable(string),
-        ], optional: ["parts": list(of: record(["name": string, "note": string])), "more_parts": boolean])
+            "checkpoints": listedCheckpoints, "approvals": approvals, "rejections": rejections,
+            "next_cursor": nullable(string),
+        ], optional: ["parts": notedParts, "more_parts": boolean, "open_approval": openApproval])
 
-    private static let approvals: JSONValue = [
+    static let listedCheckpoints = list(
+        of: record(
+            ["name": string, "call": nullable(string), "sequence": integer],
+            optional: [
+                "value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean,
+                "discarded": boolean,
+            ]))
+
+    static let notedParts = list(of: record(["name": string, "note": string]))
+
+    static let openApproval = nullable(
+        record(["name": string, "subject": string, "details": ["type": "object"], "sequence": integer]))
+
+    private static let replayOutcome = object(
+        ["outcome": word(WorkRoutes.replayOutcomes.keys.sorted()), "message": text(0...WorkRoutes.outputBytes)],
+        required: ["outcome"], isClosed: true)
+
+    static let approvals: JSONValue = [
         "type": "object", "description": "The approved requests, by name.",
         "additionalProperties": record(
             ["subject": string, "details": ["type": "object"], "approved_by": string, "reason": string],
             optional: ["sequence": integer]),
     ]
 
-    private static let rejections: JSONValue = [
+    static let rejections: JSONValue = [
         "type": "object", "description": "The rejected requests that had return_rejection, by name.",
         "additionalProperties": record([
             "subject": string, "details": ["type": "object"], "rejected_by": string, "reason": string,
@@ -115,7 +129,7 @@ extension Schemas {
             [
                 "number": whole(1...WorkRoutes.linesPerLease), "at": leaseSeconds, "level": logName, "logger": logName,
                 "checkpoint": logName, "message": text(0...WorkRoutes.outputBytes),
-                "dropped": whole(0...Int(Int32.max)),
+                "dropped": whole(0...Int(Int32.max)), "divergence": boolean,
             ], required: ["number", "at", "message"], isClosed: true),
     ]
     private static let logName: JSONValue = text(0...Limits.version1.checkpointNameBytes)
@@ -131,7 +145,8 @@ extension Schemas {
                 "maxItems": .integer(Int64(Limits.version1.agents)),
                 "description": "Default: all agents of the queues.",
             ],
-            "protocol": whole(1...2),
+            "protocol": whole(1...2), "version": workerVersion,
+            "features": boundedList(of: text(WorkRoutes.featureBytes), 0...WorkRoutes.featuresPerClaim),
             "worker": text(1...Limits.version1.nameBytes), "max": whole(1...Limits.version1.jobsPerClaim),
             "lease_seconds": [
                 "type": "integer", "minimum": 2, "maximum": .integer(WorkRoutes.longestLeaseSeconds),
@@ -158,7 +173,7 @@ extension Schemas {
                 [
                     "message": text(1...WorkRoutes.outputBytes), "retry": ["type": "boolean", "default": true],
                     "retry_after_seconds": ["type": "number", "minimum": 0, "maximum": 86_400],
-                    "traceback": text(0...WorkRoutes.outputBytes),
+                    "traceback": text(0...WorkRoutes.outputBytes), "diverged": boolean,
                     "forget": [
                         "type": "array", "items": checkpointName,
                         "maxItems": .integer(Int64(Limits.version1.forgottenErrors)),
@@ -171,7 +186,7 @@ extension Schemas {
                 ],
                 required: ["name"], isClosed: true),
             "release": ["const": true], "wait": boundedList(of: checkpointName, 1...Limits.version1.waitsPerSuspension),
-            "lines": logLines,
+            "lines": logLines, "replay": replayOutcome,
         ], required: ["lease"], isClosed: true,
         others: [
             "oneOf": [
@@ -182,10 +197,11 @@ extension Schemas {
                     ]
                 ],
                 ["required": ["error"]], ["required": ["approval"]], ["required": ["release"]], ["required": ["wait"]],
+                ["required": ["replay"]],
             ]
         ])
 
-    private static let job: JSONValue = record([
+    static let jobFields: [String: JSONValue] = [
         "lease": ["type": "string", "description": "Names the step in the other calls, and is an API key for /v1."],
         "lease_seconds": integer, "task_id": string, "step": string, "agent": string, "queue": string,
         "attempt": ["type": "integer", "description": "Counts the claims of the step, from 1."],
@@ -200,5 +216,6 @@ extension Schemas {
         "parent_id": nullable(string), "replay_model_calls": boolean, "cancel_grace_seconds": integer,
         "cancelling": boolean,
         "deferred": ["type": "boolean", "description": "The parameters and inputs were left out: call /work/job."],
-    ])
+        "version": nullable(string), "dry_replay": boolean, "features": list(of: string),
+    ]
 }

@@ -94,13 +94,9 @@ extension WorkRoutes {
         let cursor = fields.text("cursor", 1...Limits.version1.checkpointNameBytes)
         let firstPart = fields.integer("parts_from", 0...Int64(StreamLimits.partsPerTask)).map { Int($0) }
         try fields.check()
-        let step = try await lease(text, call)
+        let step = try await readingLease(text, call)
         let state = cluster.state
-        var approvals: [(view: CheckpointView, json: [UInt8])] = []
-        for view in cursor == nil ? state.approvalRequests(of: step.key, step: step.token.step) : []
-        where !view.record.approvedBy.isEmpty || !view.record.rejectedBy.isEmpty {
-            approvals.append((view, try await state.bytes(of: view.record.value)))
-        }
+        let approvals = try await StepApprovals(of: step.job, in: state, includesDecided: cursor == nil)
         var page: [(view: CheckpointView, json: [UInt8]?)] = []
         var bytes = 0
         var next: String?
@@ -118,19 +114,12 @@ extension WorkRoutes {
         return .json { json in
             json.name("checkpoints")
             json.array(of: page) { json, element in json.object { element.view.write(content: element.json, to: &$0) } }
-            json.decisions("approvals", approvals.filter { $0.view.record.rejectedBy.isEmpty }, withSequence: true)
-            json.decisions("rejections", approvals.filter { !$0.view.record.rejectedBy.isEmpty }, withSequence: true)
+            approvals.write(to: &json, includingOpen: step.job.isDryReplay)
             json.field("next_cursor", next)
             guard let firstPart else { return }
             let notes = state.streamNotes(
                 ofStep: step.token.step, of: step.key, in: firstPart..<(firstPart + Self.partsPerPage))
-            json.name("parts")
-            json.array(of: notes) { json, element in
-                json.object { json in
-                    json.field("name", element.part)
-                    json.field("note", element.note)
-                }
-            }
+            json.parts(notes)
             json.field("more_parts", notes.count == Self.partsPerPage)
         }
     }
@@ -141,13 +130,13 @@ extension WorkRoutes {
         let text = fields.requiredText("lease", Self.leaseBytes)
         let name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
         try fields.check()
-        let step = try await lease(text, call)
+        let step = try await readingLease(text, call)
         // Another node may have stored it a moment ago.
         let state = try await newest()
         guard let stored = state.checkpoint(name, of: step.key, step: step.token.step),
             stored.details.contentCode == .value, !stored.isModelResponse
         else {
-            guard step.token.job(in: state) != nil else { throw Problem(step.staleLease) }
+            guard step.token.readableJob(in: state) != nil else { throw Problem(step.staleLease) }
             throw Problem(.notFound, "the step has no value under this name")
         }
         guard stored.details.hasFile else { return .json(try await state.bytes(of: stored.value)) }
@@ -157,16 +146,29 @@ extension WorkRoutes {
 
 extension CheckpointView {
     /// - Parameter content: nil if it is too large for a page.
-    fileprivate func write(content: [UInt8]?, to json: inout JSONWriter) {
+    func write(content: [UInt8]?, to json: inout JSONWriter) {
         let details = record.details
         json.field("name", name)
         json.field("call", details.call.isEmpty ? nil : details.call)
         json.field("sequence", record.sequence)
+        if record.isDiscarded { json.field("discarded", true) }
         switch details.contentCode {
         case .value where content == nil: json.field("value_bytes", max(record.value.length, details.file.length))
         case .value: json.field("value", raw: content)
         case .error: json.field("error", raw: content)
         case .pending, .UNRECOGNIZED: json.field("pending", true)
+        }
+    }
+}
+
+extension JSONWriter {
+    mutating func parts(_ notes: [(part: String, note: String)]) {
+        name("parts")
+        array(of: notes) { json, element in
+            json.object { json in
+                json.field("name", element.part)
+                json.field("note", element.note)
+            }
         }
     }
 }

@@ -12,6 +12,8 @@ import Telemetry
 import Workers
 
 extension WorkRoutes {
+    static let featuresPerClaim = 64
+    static let featureBytes = 1...64
     static let defaultLeaseSeconds: Int64 = 3
     static let longestLeaseSeconds: Int64 = Int64(Limits.version1.leaseMilliseconds / 1_000)
     /// The size of a claim's response with protocol 2, apart from the fields that every job needs.
@@ -26,7 +28,8 @@ extension WorkRoutes {
     private var waiters: ClaimWaiters { workers.waiters }
 
     func claim(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["queues", "worker", "agents", "max", "lease_seconds", "protocol"])
+        let known = ["queues", "worker", "agents", "max", "lease_seconds", "protocol", "version", "features"]
+        var fields = try fields(of: call, known: known)
         fields.require("queues")
         var command = JobsClaimed()
         command.queues = fields.queues() ?? []
@@ -37,15 +40,22 @@ extension WorkRoutes {
         command.agents =
             fields.texts("agents", 1...Limits.version1.identifierBytes, atMost: Limits.version1.agents) ?? []
         command.isProtocolTwo = fields.integer("protocol", 1...2) == 2
+        command.version = fields.workerVersion() ?? ""
+        let features = fields.texts("features", Self.featureBytes, atMost: Self.featuresPerClaim) ?? []
+        // Every dry replay is for a version.
+        command.supportsDryReplay = !command.version.isEmpty && features.contains("dry_replay")
         try fields.check()
         if command.isProtocolTwo || !command.agents.isEmpty, !cluster.state.keepsJournal {
             try await newest().require(version: ClusterState.journalSince, for: "a claim with agents or protocol 2")
         }
+        if !command.version.isEmpty, !cluster.state.supportsWorkerVersions {
+            try await newest().require(version: ClusterState.workerVersionsSince, for: "a claim with a version")
+        }
         for queue in command.queues { try require(queue, call.caller) }
         _ = try QueueAccess(call.caller, in: cluster.state).restricting(command)
         let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
-        let worker = WorkerPresence.Worker(
-            tenant: call.tenant, name: command.worker, queues: command.queues, agents: command.agents)
+        command.queues.forEach(divergences.prepare)
+        let worker = WorkerPresence.Worker(command, tenant: call.tenant)
         workers.presence.claimBegins(worker)
         defer { workers.presence.claimEnds(worker) }
         repeat {
@@ -110,7 +120,7 @@ extension WorkRoutes {
         var documents: [[UInt8]] = []
         var bytes = 0
         for secret in secrets {
-            guard let job = state.job(leased: secret.id) else { continue }
+            guard let job = state.readableJob(leased: secret.id) else { continue }
             let token = LeaseToken(secret, for: job, at: state.revision)
             let step = step(of: job, token)
             // The log has limited the claim by all but the results of other tasks.
@@ -141,7 +151,7 @@ extension WorkRoutes {
         var fields = try fields(of: call, known: ["lease"])
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
-        let step = try await lease(text, call)
+        let step = try await readingLease(text, call)
         let state = cluster.state
         var document = JobDocument(step.job, lease: step.token, in: state, tasks)
         try await document.load(in: state, tasks, values, within: nil)
@@ -150,6 +160,11 @@ extension WorkRoutes {
 
     /// Fails a step whose inputs are lost, and postpones one whose inputs cannot be read now.
     private func giveUp(_ step: LeasedStep, because problem: Problem) async {
+        let message = "an input of the step cannot be read: \(problem.detail ?? "")"
+        guard !step.job.isDryReplay else {
+            _ = try? await step.complete(.replay(.failed, message: message), at: clock())
+            return
+        }
         guard problem.code == .valueLost else {
             logger.info(
                 "cannot read the inputs of a worker's step",
@@ -157,9 +172,7 @@ extension WorkRoutes {
             try? await step.postpone(milliseconds: Self.postponementMilliseconds)
             return
         }
-        let failure = WorkerOutcome.error(
-            message: "an input of the step cannot be read: \(problem.detail ?? "")", mayRetry: false,
-            retryMilliseconds: nil)
+        let failure = WorkerOutcome.error(message: message, mayRetry: false, retryMilliseconds: nil)
         _ = try? await step.complete(.failure(failure, traceback: nil, forgotten: []), at: clock())
     }
 }

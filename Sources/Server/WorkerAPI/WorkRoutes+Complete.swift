@@ -14,10 +14,13 @@ import Workers
 
 extension WorkRoutes {
     static let outputBytes: Int = 1 << 20
+    static let replayOutcomes: [String: ReplayOutcomeCode] = [
+        "matches": .matches, "diverged": .diverged, "failed": .failed,
+    ]
 
     func complete(_ call: Call) async throws(Problem) -> Answer {
         let known = [
-            "lease", "result", "summary", "output", "quality", "error", "approval", "release", "wait", "lines",
+            "lease", "result", "summary", "output", "quality", "error", "approval", "release", "wait", "lines", "replay",
         ]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["result"])
         var fields = BodyFields(body)
@@ -26,10 +29,14 @@ extension WorkRoutes {
         let completion = try completion(body, call)
         let lines = try logLines(body["lines"])
         do throws(Problem) {
-            let step = try await lease(text, call)
+            let step = try await readingLease(text, call)
+            if case .failure(.diverged, _, _) = completion {
+                try cluster.state.require(version: ClusterState.workerVersionsSince, for: "error.diverged")
+            }
             record(lines, of: step)
             let ending = try await Problem.reporting { try await step.complete(completion, at: clock()) }
             reports.with(step.job.record.queue, ending.rawValue).increment()
+            if case .failure(.diverged, _, _) = completion { divergences.count(.failed, in: step.job.record.queue) }
         } catch {
             guard error.code == .staleLease, isRepeated(text, call) else { throw error }
         }
@@ -42,14 +49,16 @@ extension WorkRoutes {
             return false
         }
         return cluster.state.executions(of: key).contains { $0.record?.endedLease == Data(token.id.bytes) }
+            || cluster.state.hasReportedReplay(leased: token.id)
     }
 
     private func completion(_ body: JSONNode, _ call: Call) throws(Problem) -> LeasedStep.Completion {
         let isResult = ["result", "summary", "output", "quality"].contains { body[$0] != nil }
-        let others = ["error", "approval", "release", "wait"].filter { body[$0] != nil }
+        let others = ["error", "approval", "release", "wait", "replay"].filter { body[$0] != nil }
         guard others.count + (isResult ? 1 : 0) == 1 else {
-            throw .invalid(others.first ?? "result", "give exactly one of result, error, approval, wait and release")
+            throw .invalid(others.first ?? "result", "give exactly one of result, error, approval, wait, release and replay")
         }
+        if let replay = body["replay"] { return try replayOutcome(replay) }
         if let error = body["error"] { return try failure(error) }
         if let approval = body["approval"] { return .approval(try request(approval, call)) }
         var fields = BodyFields(body)
@@ -86,16 +95,32 @@ extension WorkRoutes {
     }
 
     private func failure(_ error: JSONNode) throws(Problem) -> LeasedStep.Completion {
-        var fields = try error.fields(["message", "retry", "retry_after_seconds", "traceback", "forget"], at: "error")
+        let known = ["message", "retry", "retry_after_seconds", "traceback", "forget", "diverged"]
+        var fields = try error.fields(known, at: "error")
         let message = fields.requiredText("message", 1...Self.outputBytes)
         let (mayRetry, seconds) = (fields.flag("retry") ?? true, fields.number("retry_after_seconds", 0...86_400))
         let traceback = fields.text("traceback", 0...Self.outputBytes)
         let bounds = Limits.version1
         let forgotten = fields.texts("forget", 1...bounds.checkpointNameBytes, atMost: bounds.forgottenErrors)
+        let hasDiverged = fields.flag("diverged") ?? false
         try fields.check(within: "error")
+        if hasDiverged {
+            // The stored errors stay too, so that a resume finds the step as it was.
+            return .failure(.diverged(message: redact(message)), traceback: traceback, forgotten: [])
+        }
         let failure = WorkerOutcome.error(
             message: redact(message), mayRetry: mayRetry, retryMilliseconds: seconds.map { UInt64($0 * 1_000) })
         return .failure(failure, traceback: traceback, forgotten: forgotten ?? [])
+    }
+
+    private func replayOutcome(_ replay: JSONNode) throws(Problem) -> LeasedStep.Completion {
+        var fields = try replay.fields(["outcome", "message"], at: "replay")
+        let message = fields.text("message", 0...Self.outputBytes) ?? ""
+        try fields.check(within: "replay")
+        guard let outcome = replay["outcome"]?.stringValue.flatMap({ Self.replayOutcomes[$0] }) else {
+            throw .invalid("replay.outcome", "must be matches, diverged or failed")
+        }
+        return .replay(outcome, message: redact(message).cut(toBytes: Limits.version1.messageBytes))
     }
 
     private func request(_ approval: JSONNode, _ call: Call) throws(Problem) -> ApprovalRequested {

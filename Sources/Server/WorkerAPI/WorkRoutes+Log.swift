@@ -12,7 +12,7 @@ extension WorkRoutes {
     static let linesPerLease = 100_000
 
     /// A line whose time is still relative to the claim.
-    typealias ReportedLine = (line: StepJournal.LogLine, seconds: Double)
+    typealias ReportedLine = (line: StepJournal.LogLine, seconds: Double, isDivergence: Bool)
 
     /// `POST /api/v1/work/log`
     func log(_ call: Call) async throws(Problem) -> Answer {
@@ -30,7 +30,8 @@ extension WorkRoutes {
 
     func record(_ lines: [ReportedLine], of step: LeasedStep) {
         guard !lines.isEmpty, let journal = step.journal else { return }
-        for (var line, seconds) in lines {
+        for (var line, seconds, isDivergence) in lines {
+            if isDivergence { divergences.count(.continued, in: step.job.record.queue) }
             line.time = WallTime(unsigned: step.job.wall(after: seconds))
             journal.record(line)
         }
@@ -44,7 +45,7 @@ extension WorkRoutes {
         let names = 0...Limits.version1.checkpointNameBytes
         var lines: [ReportedLine] = []
         for (place, element) in elements.enumerated() {
-            let known = ["number", "at", "level", "logger", "checkpoint", "message", "dropped"]
+            let known = ["number", "at", "level", "logger", "checkpoint", "message", "dropped", "divergence"]
             var fields = try element.fields(known, at: "lines[\(place)]")
             for name in ["number", "at", "message"] { fields.require(name) }
             var line = StepJournal.LogLine()
@@ -55,8 +56,9 @@ extension WorkRoutes {
             line.message = fields.text("message", 0...Self.outputBytes) ?? ""
             line.dropped = Int(fields.integer("dropped", 0...Int64(Int32.max)) ?? 0)
             let seconds = fields.secondsOfLease("at") ?? 0
+            let isDivergence = fields.flag("divergence") ?? false
             try fields.check(within: "lines[\(place)]")
-            lines.append((line, seconds))
+            lines.append((line, seconds, isDivergence))
         }
         return lines
     }

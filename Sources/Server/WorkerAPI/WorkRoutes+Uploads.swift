@@ -13,7 +13,7 @@ extension WorkRoutes {
         let text = fields.requiredText("lease", Self.leaseBytes)
         let id = fields.requiredText("upload_id", 1...Limits.version1.identifierBytes)
         try fields.check()
-        let task = try await lease(text, call).job.task
+        let task = try await readingLease(text, call).job.task
         guard task.spec.uploads.contains(id) else {
             throw Problem(.notFound, "the task does not name this upload as upload:ID in its target or in a parameter")
         }

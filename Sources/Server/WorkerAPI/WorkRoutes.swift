@@ -31,6 +31,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     let checkpoints: Counter
     let children: ChildSubmission
     let spawned: Counter
+    let divergences: DivergenceCounter
 
     package init(
         _ context: APIContext, workers: WorkerService, tasks: TaskReader, files: FileStore, journal: JournalRecorder,
@@ -44,6 +45,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         self.children = children
         spawned = context.registry.counter(
             "amas_worker_children_total", help: "Child tasks that workers started through this node.")
+        divergences = DivergenceCounter(context.registry)
         values = ValueStore(files: files, vault: journal.policy.vault)
         reports = context.registry.counters(
             "amas_worker_reports_total", help: "Leases that workers ended through this node, by outcome.",
@@ -155,10 +157,11 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             let (percent, message) = (fields.integer("percent", 0...100), fields.text("message", 0...1_000))
             try fields.check(within: "leases[\(place)]")
             do throws(Problem) {
-                let step = try await lease(text, call)
+                let step = try await readingLease(text, call)
                 let job = step.job
                 renewed.append(step.token.id)
                 if job.task.status == .cancelling { cancelling.append(.integer(Int64(place))) }
+                if job.isDryReplay { continue }
                 if percent != nil || message != nil { tell(percent: Int(percent ?? 0), message, of: job) }
             } catch {
                 guard error.code == .staleLease else { throw error }
@@ -194,15 +197,22 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
 
     // MARK: Leases
 
-    /// The step that a lease holds.
+    /// The step that a lease holds, for a call that a dry replay must not make.
     func lease(_ text: String, _ call: Call) async throws(Problem) -> LeasedStep {
+        let step = try await readingLease(text, call)
+        guard !step.job.isDryReplay else { throw Problem(WorkerError.dryReplay) }
+        return step
+    }
+
+    /// The step that a lease holds or replays.
+    func readingLease(_ text: String, _ call: Call) async throws(Problem) -> LeasedStep {
         guard let token = LeaseToken(text[...]) else {
             throw Problem(.staleLease, "this is not a lease; send it as the claim returned it")
         }
-        var job = token.job(in: cluster.state)
+        var job = token.readableJob(in: cluster.state)
         if job == nil {
             do throws(RequestError) {
-                job = token.job(in: try await cluster.read(.session(token.revision)))
+                job = token.readableJob(in: try await cluster.read(.session(token.revision)))
             } catch {
                 throw Problem(read: error)
             }

@@ -20,6 +20,10 @@ extension ClusterState {
             recordChange(ofAgent: command.agentID)
         }
         var record = known ?? AgentRecord()
+        if supportsWorkerVersions, known?.spec.hasInstructions(of: command.spec) != true {
+            if let known { retainInstructions(of: known, id: command.agentID) }
+            record.instructionsRevision = currentRevision.rawValue
+        }
         record.spec = command.spec
         record.revision = currentRevision.rawValue
         record.version = record.version == .max ? .max : record.version + 1
@@ -42,6 +46,7 @@ extension ClusterState {
             return .rejected(.stale)
         }
         recordChange(ofAgent: command.agentID)
+        if supportsWorkerVersions { retainInstructions(of: known, id: command.agentID) }
         tables.agents.remove(BytesKey([entry.tenant.utf8, command.agentID.utf8]), &entry.changes)
         recordRevocation(.agent, command.agentID)
         removeQueueIfUnused(known.spec.queue)

@@ -150,6 +150,12 @@ extension ClusterState {
         case .checkpointsRestored(let command): return apply(command)
         case .heldTasksDecided(let command): return apply(command)
         case .queueLimited(let command): return apply(command)
+        case .queueDeployed(let command):
+            let key = command.hasIdempotency ? command.idempotency : nil
+            return once(under: key, making: command.queue) { $0.apply(command) }
+        case .taskMoved(let command): return apply(command)
+        case .replayRequested(let command): return apply(command)
+        case .replayReported(let command): return apply(command)
         case .streamsWritten(let command): return apply(command)
         case .approvalRequested(let command): return apply(command)
         case .waitRequested(let command): return apply(command)

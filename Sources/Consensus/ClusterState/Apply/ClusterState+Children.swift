@@ -40,7 +40,8 @@ extension ClusterState {
         record.jobs[job].losses = 0
         touch(&record)
         putTask(record, at: place.task)
-        _ = accept(spec, as: child, .unmet([]), under: record.grant(of: parent))
+        let bindings = record.jobs[job].bindings(forChild: spec)
+        _ = accept(spec, as: child, .unmet([]), under: record.grant(of: parent), bindings: bindings)
         return .done(count: 1)
     }
 

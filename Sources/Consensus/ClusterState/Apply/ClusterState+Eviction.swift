@@ -20,6 +20,7 @@ extension ClusterState {
     mutating func removeTask(_ key: TaskKey) -> TaskRecord? {
         guard var record = tables.tasks.remove(key, &entry.changes)?.record else { return nil }
         indexes.taskChanged(key, from: record, to: nil)
+        releaseInstructions(of: record, at: key)
         removeCheckpoints(of: key, &record)
         removeStream(of: key, &record)
         removeSpec(key)

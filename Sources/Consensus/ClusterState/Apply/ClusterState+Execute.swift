@@ -75,6 +75,7 @@ extension ClusterState {
         record.approvals = []
         record.effects = []
         record.pins = []
+        record.bindings = []
         record.children = 0
         record.stepsCompleted = 0
         record.startedWall = 0

@@ -102,6 +102,7 @@ extension ClusterState {
         let stepKey = StepKey(task: key, step: ordinal, attempt: record.attempt)
         // Named twice, or announced again: it runs already.
         guard tables.steps[stepKey] == nil else { return }
+        bindAtStart(ordinal, to: "", key, &record, spec)
         var step = StepRecord()
         step.status = .running
         step.epoch = record.epoch

@@ -144,5 +144,6 @@ extension CheckpointRecord {
         note.code = .attemptInterrupted
         note.step = job.step
         note.actor = job.lease.worker
+        note.version = job.lease.version
     }
 }

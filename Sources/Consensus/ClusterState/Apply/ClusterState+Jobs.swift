@@ -12,7 +12,14 @@ extension ClusterState {
         var claimed: UInt64 = 0
         var bytes: UInt64 = 0
         for digest in command.leaseSha256 {
-            guard let id = StateHash(bytes: digest), indexes.jobs.leases[id] == nil else { continue }
+            guard let id = StateHash(bytes: digest), indexes.jobs.leases[id] == nil, indexes.replays.leases[id] == nil
+            else { continue }
+            let lease = newLease(digest, for: command)
+            // A user waits for a dry replay, so it goes before the queue's backlog.
+            if command.supportsDryReplay, startReplay(in: queues, for: filter, under: lease) {
+                claimed += 1
+                continue
+            }
             var found = chooseJob(in: queues, for: filter)
             // The review after a revocation may not have reached this task yet.
             while let task = found?.place.task, review(task) {
@@ -24,16 +31,24 @@ extension ClusterState {
                 bytes += claimedBytes(of: next, by: command)
                 if claimed > 0, bytes > limits.claimBytes { break }
             }
-            var lease = Lease()
-            (lease.sha256, lease.worker) = (digest, command.worker)
-            (lease.timeoutMilliseconds, lease.claimedWall) = (command.timeoutMilliseconds, entry.wallTime)
-            lease.isProtocolTwo = command.isProtocolTwo
-            if command.hasGrant { lease.grant = command.grant }
             start(next, under: lease)
             recordClaim(choice)
             claimed += 1
         }
         return .done(count: claimed)
+    }
+
+    private func newLease(_ digest: Data, for command: JobsClaimed) -> Lease {
+        var lease = Lease()
+        lease.sha256 = digest
+        lease.worker = command.worker
+        lease.timeoutMilliseconds = command.timeoutMilliseconds
+        lease.claimedWall = entry.wallTime
+        lease.isProtocolTwo = command.isProtocolTwo
+        lease.version = command.version
+        lease.supportsDryReplay = command.supportsDryReplay
+        if command.hasGrant { lease.grant = command.grant }
+        return lease
     }
 
     /// About what the job adds to the claim's response, except for the results of other tasks.
@@ -45,7 +60,7 @@ extension ClusterState {
     }
 
     /// A machine that is too busy to send heartbeats in time gets twice as long after each expiry.
-    private func lengthened(_ milliseconds: UInt32, afterExpiries expiries: UInt32) -> UInt32 {
+    func lengthened(_ milliseconds: UInt32, afterExpiries expiries: UInt32) -> UInt32 {
         let doubled = UInt64(milliseconds) << min(expiries, 31)
         return max(milliseconds, UInt32(min(doubled, UInt64(limits.lengthenedLeaseMilliseconds))))
     }
@@ -62,6 +77,7 @@ extension ClusterState {
             return "agents"
         }
         if !(1...limits.nameBytes).contains(command.worker.utf8.count) { return "worker" }
+        if !WorkerVersion.isValidOrEmpty(command.version) { return "version" }
         if !command.grant.isBounded(limits) { return "grant" }
         if !(1...limits.leaseMilliseconds).contains(command.timeoutMilliseconds) { return "timeout_milliseconds" }
         return command.leaseSha256.count > limits.jobsPerClaim ? "lease_sha256" : nil
@@ -70,6 +86,7 @@ extension ClusterState {
     private mutating func start(_ place: JobIndex.Place, under lease: Lease) {
         var (record, job) = job(at: place)
         let (key, spec) = (place.task, spec(of: place.task))
+        bindAtStart(place.step, to: lease.version, key, &record, spec)
         record.jobs[job].lease = lease
         record.jobs[job].lease.timeoutMilliseconds = lengthened(
             lease.timeoutMilliseconds, afterExpiries: record.jobs[job].expiries)
@@ -173,6 +190,7 @@ extension ClusterState {
         }
         var expired: UInt64 = 0
         for digest in command.leaseSha256 {
+            if expireReplay(leased: digest) { expired += 1 }
             guard let place = StateHash(bytes: digest).flatMap({ indexes.jobs.leases[$0] }) else { continue }
             expire(place)
             expired += 1

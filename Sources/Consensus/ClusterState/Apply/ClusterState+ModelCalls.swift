@@ -33,6 +33,7 @@ extension ClusterState {
 
     mutating func apply(_ command: ModelResponseTaken) -> Outcome {
         let holder = command.holder
+        if let replay = leasedReplay(of: holder) { return take(command, for: replay) }
         guard let place = leasedJob(holder.leaseSha256, task: holder.taskID, step: holder.step) else {
             return .rejected(.fenced(current: Epoch(0)))
         }
@@ -49,6 +50,27 @@ extension ClusterState {
         row.details.modelCaller = command.caller
         putCheckpoint(row, at: rowKey, of: &record)
         putTask(record, at: place.task)
+        return .done(count: match.occurrence)
+    }
+
+    /// A dry replay notes what it has got in its own row, and leaves the task's rows as they are.
+    private mutating func take(_ command: ModelResponseTaken, for replay: ReplayRecord) -> Outcome {
+        guard isValid(command.caller, under: command.holder) else { return .rejected(.invalid(field: "caller")) }
+        let step = replay.job.step
+        guard let key = replay.task,
+            let match = modelResponse(to: command.request, for: command.caller, of: key, step: step),
+            match.kind != .otherBranch || command.acceptsOtherBranch
+        else { return .done(count: 0) }
+        guard match.kind != .repeated else { return .done(count: match.occurrence) }
+        let name = ModelResponseMatch.name(of: command.request, occurrence: match.occurrence)
+        guard let row = checkpoint(name, of: key, step: step) else { preconditionFailure("a match names a row") }
+        var taken = TakenResponse()
+        taken.sequence = row.sequence
+        taken.callID = command.caller.callID
+        var replay = replay
+        replay.taken.append(taken)
+        if match.kind == .otherBranch { replay.job.lease.movedModelCalls = true }
+        putReplay(replay)
         return .done(count: match.occurrence)
     }
 

@@ -55,6 +55,9 @@ extension ClusterState {
         let old = tables.steps.rows[key]
         let byteCount = tables.steps.put(step, at: key, &entry.changes)
         account(for: step, byteCount, insteadOf: old, &record)
+        if let binding = record.bindings.firstIndex(where: { $0.step == key.step }) {
+            record.bindings[binding].isSettled = step.status.isSettled
+        }
     }
 
     mutating func putResult(_ result: ResultRecord, at key: TaskKey, of record: inout TaskRecord) {

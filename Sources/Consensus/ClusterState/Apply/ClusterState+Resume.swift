@@ -11,6 +11,7 @@ extension ClusterState {
         guard isLive ? record.isResumable : record.status != .cancelled else { return .wrongState(record.status) }
         guard resumption.step < spec.steps.count else { return .unknownStep }
         guard resumption.from.utf8.count <= limits.checkpointNameBytes else { return .invalid(field: "from") }
+        guard WorkerVersion.isValidOrEmpty(resumption.version) else { return .invalid(field: "version") }
         guard isLive, !record.hasRestore, !resumption.from.isEmpty else { return nil }
         return firstDiscarded(by: resumption, key, record) == nil ? .invalid(field: "from") : nil
     }
@@ -39,19 +40,22 @@ extension ClusterState {
             if current.step.status == .completed {
                 record.stepsCompleted += 1
             } else {
-                forgetFinalRejection(ofStep: ordinal, key, &record)
+                // A step that has diverged did not fail because of the rejection.
+                if current.step.failure.reasonCode != .diverged { forgetFinalRejection(ofStep: ordinal, key, &record) }
                 current.step.status = .interrupted
                 putStep(current.step, at: current.key, of: &record)
             }
         }
+        if supportsWorkerVersions { bindAtResume(to: request.resumption.version, key, &record) }
         let discarded = discarded(by: request.resumption, key, record)
-        for row in discarded { discardContent(at: row, of: &record) }
+        for row in discarded { discardContent(at: row, of: &record, isResuming: true) }
         if !discarded.isEmpty { reviewStreamParts(.keptPart, ofStep: request.resumption.step, key, &record) }
         var row = CheckpointRecord()
         row.note.code = .resumed
         row.note.step = request.resumption.step
         row.note.name = request.resumption.from
         row.note.actor = request.requestedBy
+        row.note.version = request.resumption.version
         row.note.count = UInt32(clamping: discarded.count)
         note(row, key, &record)
     }
@@ -131,7 +135,11 @@ extension ClusterState {
             step.attempt < record.attempt && step.record.isSound && step.record.status != .running
                 && step.record.result.problem(limit: limits.resultBytes) == nil
         }
-        return areStepsValid
+        let areBindingsValid = part.bindings.allSatisfy { row in
+            supportsWorkerVersions && row.binding.step < spec.steps.count
+                && WorkerVersion.isValidOrEmpty(row.binding.version)
+        }
+        return areStepsValid && areBindingsValid
             && part.checkpoints.allSatisfy { row in
                 (1...limits.checkpointNameBytes).contains(row.name.utf8.count)
                     && row.record.value.problem(limit: limits.checkpointBytes) == nil
@@ -149,6 +157,7 @@ extension ClusterState {
             record.pins = part.head.pins
             record.children = part.head.children
         }
+        for row in part.bindings { record.bind(row.binding.step, to: row.binding.version, spec(of: key)) }
         for step in part.steps {
             var row = step.record
             if row.hasResult { row.result = keep(row.result) }

@@ -35,8 +35,13 @@ extension ClusterState {
         return true
     }
 
-    /// Applies all revocations to a task. Returns whether that has changed it.
+    /// Applies all deployments and revocations to a task. Returns whether that has changed it.
     mutating func review(_ key: TaskKey) -> Bool {
+        let isReclassified = reviewVersions(of: key)
+        return applyRevocations(to: key) || isReclassified
+    }
+
+    private mutating func applyRevocations(to key: TaskKey) -> Bool {
         guard supportsTeams, let task = task(key), task.record.revocation.isEmpty, !task.status.isTerminal,
             task.status != .cancelling
         else { return false }

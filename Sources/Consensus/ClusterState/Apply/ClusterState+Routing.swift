@@ -96,6 +96,7 @@ extension ClusterState {
                 return row.hasWait || !row.rejectedBy.isEmpty || row.details.needsProtocolTwo(under: $0.key.name)
             }
         }
+        if supportsWorkerVersions { classify(&job, key, record) }
         return job
     }
 

@@ -40,9 +40,10 @@ extension ClusterState {
         return spec
     }
 
-    mutating func accept(_ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies, under grant: Grant? = nil)
-        -> Revision
-    {
+    mutating func accept(
+        _ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies, under grant: Grant? = nil,
+        bindings: [StepBinding] = []
+    ) -> Revision {
         var record = TaskRecord()
         record.status = .pending
         record.held = !spec.autoExecute
@@ -53,6 +54,7 @@ extension ClusterState {
         record.createdAt = position.now.microseconds
         record.createdWall = entry.wallTime
         if supportsTeams { record.grant = grant ?? Grant(user: spec.createdBy, apiKey: spec.apiKey) }
+        record.bindings = bindings
         if spec.hasLineage { record.lineage = spec.lineage }
         let spec = keepPayloads(of: spec)
         putSpec(spec, at: key, of: &record)

@@ -15,6 +15,7 @@ extension ClusterState {
         if reservation != record.reservedBytes { record.reservedBytes = reservation }
         indexes.taskChanged(key, from: old, to: record)
         tables.tasks.put(record, at: key, &entry.changes)
+        if let old { releaseInstructions(of: old, at: key) }
         if old?.revision != record.revision { entry.changedTasks.append(key) }
         if let old, !old.permits.isEmpty { handOn(old.permits, notIn: record.permits, of: key) }
         if record.hasLineage, let old { updateAncestors(of: key, from: old, to: record) }

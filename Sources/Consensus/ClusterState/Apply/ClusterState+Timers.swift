@@ -52,6 +52,8 @@ extension ClusterState {
             putTask(record, at: key)
         case .queueResumption(let key):
             changeQueue(key) { $0.resumeAt = 0 }
+        case .replayExpiry(let key):
+            removeReplay(key)
         case .credentialExpiry(let key):
             removeCredential(key)
         case .documentExpiry(let key):

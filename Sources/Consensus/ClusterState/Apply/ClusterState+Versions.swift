@@ -101,6 +101,8 @@ extension ClusterState {
 
     /// A reseal replaces the file of a large checkpoint by a copy, which earlier builds neither find nor keep.
     public static let resealSince: UInt32 = 13
+    /// Versions of workers, deployments and dry replays. A started step keeps its agent's prompt and model.
+    public static let workerVersionsSince: UInt32 = 13
 
     // MARK: Active features
 
@@ -111,4 +113,5 @@ extension ClusterState {
     public var supportsReservations: Bool { machineVersion >= Self.reservationsSince }
     public var supportsModelReplay: Bool { machineVersion >= Self.modelReplaySince }
     public var supportsTeams: Bool { machineVersion >= Self.teamsSince }
+    public var supportsWorkerVersions: Bool { machineVersion >= Self.workerVersionsSince }
 }

@@ -14,6 +14,7 @@ extension ClusterState {
         let known = tables.checkpoints[rowKey]
         if let known, known.details.contentCode != .pending { return .done(count: 0) }
         var row = known ?? CheckpointRecord()
+        row.isDiscarded = false
         if !row.hasWait {
             row = pendingRow(for: command)
             guard record.checkpointBytes + row.wait.byteCount <= limits.checkpointBytesPerTask else {

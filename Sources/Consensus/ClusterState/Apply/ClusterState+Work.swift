@@ -12,6 +12,7 @@ extension ClusterState {
         while let (key, row) = tables.work.rows.first {
             guard progress(key.subject, row.record) else { break }
             tables.work.remove(key, &entry.changes)
+            if key.subject == .review { removeUnusedInstructions() }
             if case .release(let boot) = key.subject { indexes.releaseChanged(boot, isPending: false) }
         }
         guard isCreated else { return }

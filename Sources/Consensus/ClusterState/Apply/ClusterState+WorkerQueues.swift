@@ -13,34 +13,41 @@ extension ClusterState {
         /// The class of the oldest job. Workers with other agents see another one, and so keep their own round.
         let round: JobClass
         let user: String
+        /// The worker's version.
+        let version: String
     }
 
     func chooseJob(in queues: [BytesKey], for filter: JobFilter) -> Choice? {
         let open = queues.filter { !isThrottled($0) }
-        let firsts = open.compactMap { indexes.jobs.first(in: $0, for: filter) }
+        func accepts(_ jobClass: JobClass) -> Bool { filter.accepts(jobClass, in: self) }
+        let firsts = open.compactMap { indexes.jobs.first(in: $0, where: accepts) }
         guard let oldest = firsts.min(by: { $0.dueAt < $1.dueAt }) else { return nil }
-        guard supportsTeams else { return Choice(place: oldest, round: oldest.jobClass, user: "") }
-        let accepted = open.flatMap(indexes.jobs.classes).map(\.jobClass).filter(filter.accepts)
-        return indexes.jobs.turn(after: lastUser(in: oldest.jobClass), among: accepted, mayLease: mayLease).map {
-            Choice(place: $0.place, round: oldest.jobClass, user: $0.user.name)
+        guard supportsTeams else { return Choice(place: oldest, round: oldest.jobClass, user: "", version: "") }
+        let accepted = open.flatMap(indexes.jobs.classes).map(\.jobClass).filter(accepts)
+        let last = lastUser(in: oldest.jobClass, version: filter.version)
+        return indexes.jobs.turn(after: last, among: accepted, mayLease: mayLease).map {
+            Choice(place: $0.place, round: oldest.jobClass, user: $0.user.name, version: filter.version)
         }
     }
 
     func isThrottled(_ queue: BytesKey) -> Bool { (tables.queues[queue]?.resumeAt ?? 0) != 0 }
 
-    private func lastUser(in round: JobClass) -> String {
-        tables.queues[round.queue]?.turns.last { $0.agent.utf8.elementsEqual(round.agent) }?.user ?? ""
+    private func lastUser(in round: JobClass, version: String) -> String {
+        tables.queues[round.queue]?.turns
+            .last { $0.agent.utf8.elementsEqual(round.agent) && Bytes.equal($0.version, version) }?.user ?? ""
     }
 
     /// Passes the turn on, and counts the job against its queue's rate limit.
     mutating func recordClaim(_ choice: Choice) {
-        if !Bytes.equal(lastUser(in: choice.round), choice.user) {
+        if !Bytes.equal(lastUser(in: choice.round, version: choice.version), choice.user) {
             var turn = QueueTurn()
             turn.agent = String(decoding: choice.round.agent, as: UTF8.self)
             turn.user = choice.user
+            turn.version = choice.version
             let kept = limits.turnsPerQueue - 1
             changeQueue(choice.round.queue) { queue in
-                queue.turns = Array(queue.turns.filter { !Bytes.equal($0.agent, turn.agent) }.suffix(kept)) + [turn]
+                queue.turns.removeAll { Bytes.equal($0.agent, turn.agent) && Bytes.equal($0.version, turn.version) }
+                queue.turns = Array(queue.turns.suffix(kept)) + [turn]
             }
         }
         guard let rate = tables.queues[choice.place.jobClass.queue]?.perMinute, rate > 0 else { return }
@@ -75,7 +82,7 @@ extension ClusterState {
         tables.queues.put(record, at: key, &entry.changes)
     }
 
-    /// A queue's limit goes with its last agent.
+    /// A queue's limit and deployment go with its last agent.
     mutating func removeQueueIfUnused(_ queue: String) {
         let key = BytesKey([entry.tenant.utf8, queue.utf8])
         guard let old = tables.queues[key], !hasAgent(on: queue) else { return }
@@ -83,7 +90,7 @@ extension ClusterState {
         tables.queues.remove(key, &entry.changes)
     }
 
-    private func hasAgent(on queue: String) -> Bool {
+    func hasAgent(on queue: String) -> Bool {
         !queue.isEmpty && agents(tenant: entry.tenant).contains { Bytes.equal($0.record.spec.queue, queue) }
     }
 }

@@ -27,6 +27,8 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .queueDeployed, .taskMoved, .replayRequested, .replayReported: ClusterState.workerVersionsSince
+        case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
         case .modelResponseSaved, .modelResponseTaken: ClusterState.modelReplaySince
         case .streamsWritten: ClusterState.streamsSince
         case .heldTasksDecided, .queueLimited: ClusterState.teamsSince
@@ -178,6 +180,18 @@ extension Command.OneOf_Body {
         case .credentialsRemoved(let command): !command.successor.isEmpty || !command.expiredKey.isEmpty
         case .secretChanged(let command): !command.record.apiKey.isEmpty
         case .settingsChanged(let command): command.settings.separatesTeams
+        default: false
+        }
+    }
+}
+
+extension Command.OneOf_Body {
+    /// Whether a command of an older version carries a field of `ClusterState.workerVersionsSince`.
+    fileprivate var hasVersionFields: Bool {
+        switch self {
+        case .jobsClaimed(let command): !command.version.isEmpty || command.supportsDryReplay
+        case .jobReported(let command): command.report.failure.reasonCode == .diverged
+        case .executeTask(let command): !command.resumption.version.isEmpty
         default: false
         }
     }

@@ -227,6 +227,17 @@ public struct Limits: Sendable {
     public var childTaskTypes = 64
     public var cancelGraceSeconds: UInt32 = 3_600
 
+    // MARK: Dry replays (since 13)
+
+    /// Including those whose outcome is still kept.
+    public var replays = 4_096
+    /// A replay without an outcome is removed after this time.
+    public var replayMilliseconds: UInt64 = 45_000
+    /// How long an outcome is kept for the node that has requested it.
+    public var replayOutcomeMilliseconds: UInt64 = 10_000
+    /// A replay fails when this many of its leases have expired.
+    public var replayLosses: UInt32 = 3
+
     // MARK: Admission
 
     /// What a refused client is told to wait.

@@ -984,6 +984,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._reservations = newValue}
   }
 
+  /// (since 13)
+  public var bindings: [StepBinding] {
+    get {_storage._bindings}
+    set {_uniqueStorage()._bindings = newValue}
+  }
+
   /// Set once an agent has emitted something (since 12).
   public var stream: StreamSummary {
     get {_storage._stream ?? StreamSummary()}
@@ -1021,6 +1027,9 @@ public nonisolated struct ResumePart: Sendable {
   public var steps: [ResumeStep] = []
 
   public var checkpoints: [ResumeCheckpoint] = []
+
+  /// (since 13)
+  public var bindings: [ResumeBinding] = []
 
   public var streamRows: [ResumeStreamRow] = []
 
@@ -1259,6 +1268,12 @@ public nonisolated struct AgentRecord: @unchecked Sendable {
   public var updatedWall: UInt64 {
     get {_storage._updatedWall}
     set {_uniqueStorage()._updatedWall = newValue}
+  }
+
+  /// The revision that gave it its prompt and model; 0 if that was before 13.
+  public var instructionsRevision: UInt64 {
+    get {_storage._instructionsRevision}
+    set {_uniqueStorage()._instructionsRevision = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2416,7 +2431,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{2}\u{f}stream\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{2}\u{e}stream\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2484,6 +2499,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _children: UInt32 = 0
     var _descendantCostMicroUsd: UInt64 = 0
     var _reservations: [BudgetReservation] = []
+    var _bindings: [StepBinding] = []
     var _stream: StreamSummary? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -2560,6 +2576,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _children = source._children
       _descendantCostMicroUsd = source._descendantCostMicroUsd
       _reservations = source._reservations
+      _bindings = source._bindings
       _stream = source._stream
     }
   }
@@ -2644,6 +2661,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 63: try { try decoder.decodeSingularUInt32Field(value: &_storage._children) }()
         case 64: try { try decoder.decodeSingularUInt64Field(value: &_storage._descendantCostMicroUsd) }()
         case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._reservations) }()
+        case 66: try { try decoder.decodeRepeatedMessageField(value: &_storage._bindings) }()
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
         default: break
         }
@@ -2852,6 +2870,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._reservations.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._reservations, fieldNumber: 65)
       }
+      if !_storage._bindings.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._bindings, fieldNumber: 66)
+      }
       try { if let v = _storage._stream {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
       } }()
@@ -2929,6 +2950,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._children != rhs_storage._children {return false}
         if _storage._descendantCostMicroUsd != rhs_storage._descendantCostMicroUsd {return false}
         if _storage._reservations != rhs_storage._reservations {return false}
+        if _storage._bindings != rhs_storage._bindings {return false}
         if _storage._stream != rhs_storage._stream {return false}
         return true
       }
@@ -2941,7 +2963,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResumePart"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}steps\0\u{1}checkpoints\0\u{4}M\u{1}stream_rows\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}steps\0\u{1}checkpoints\0\u{1}bindings\0\u{4}L\u{1}stream_rows\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2952,6 +2974,7 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 1: try { try decoder.decodeSingularMessageField(value: &self._head) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.checkpoints) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.bindings) }()
       case 80: try { try decoder.decodeRepeatedMessageField(value: &self.streamRows) }()
       default: break
       }
@@ -2972,6 +2995,9 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.checkpoints.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.checkpoints, fieldNumber: 3)
     }
+    if !self.bindings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.bindings, fieldNumber: 4)
+    }
     if !self.streamRows.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.streamRows, fieldNumber: 80)
     }
@@ -2982,6 +3008,7 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs._head != rhs._head {return false}
     if lhs.steps != rhs.steps {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
+    if lhs.bindings != rhs.bindings {return false}
     if lhs.streamRows != rhs.streamRows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -3367,7 +3394,7 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}revision\0\u{1}version\0\u{3}created_by\0\u{3}created_wall\0\u{3}updated_by\0\u{3}updated_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}revision\0\u{1}version\0\u{3}created_by\0\u{3}created_wall\0\u{3}updated_by\0\u{3}updated_wall\0\u{3}instructions_revision\0")
 
   fileprivate class _StorageClass {
     var _spec: AgentSpec? = nil
@@ -3377,6 +3404,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _createdWall: UInt64 = 0
     var _updatedBy: String = String()
     var _updatedWall: UInt64 = 0
+    var _instructionsRevision: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3394,6 +3422,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       _createdWall = source._createdWall
       _updatedBy = source._updatedBy
       _updatedWall = source._updatedWall
+      _instructionsRevision = source._instructionsRevision
     }
   }
 
@@ -3419,6 +3448,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdWall) }()
         case 6: try { try decoder.decodeSingularStringField(value: &_storage._updatedBy) }()
         case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._updatedWall) }()
+        case 8: try { try decoder.decodeSingularFixed64Field(value: &_storage._instructionsRevision) }()
         default: break
         }
       }
@@ -3452,6 +3482,9 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       if _storage._updatedWall != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._updatedWall, fieldNumber: 7)
       }
+      if _storage._instructionsRevision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._instructionsRevision, fieldNumber: 8)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3468,6 +3501,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._createdWall != rhs_storage._createdWall {return false}
         if _storage._updatedBy != rhs_storage._updatedBy {return false}
         if _storage._updatedWall != rhs_storage._updatedWall {return false}
+        if _storage._instructionsRevision != rhs_storage._instructionsRevision {return false}
         return true
       }
       if !storagesAreEqual {return false}

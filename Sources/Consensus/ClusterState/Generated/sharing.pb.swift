@@ -93,9 +93,21 @@ public nonisolated struct QueueRecord: Sendable {
   /// The most recent last.
   public var turns: [QueueTurn] = []
 
+  /// (since 13)
+  public var deployment: QueueDeployment {
+    get {_deployment ?? QueueDeployment()}
+    set {_deployment = newValue}
+  }
+  /// Returns true if `deployment` has been explicitly set.
+  public var hasDeployment: Bool {self._deployment != nil}
+  /// Clears the value of `deployment`. Subsequent reads from it will return its default value.
+  public mutating func clearDeployment() {self._deployment = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _deployment: QueueDeployment? = nil
 }
 
 /// The user who was served last while the oldest step was one of this agent.
@@ -107,6 +119,9 @@ public nonisolated struct QueueTurn: Sendable {
   public var agent: String = String()
 
   public var user: String = String()
+
+  /// The workers of each version see other steps, and so keep their own round (since 13).
+  public var version: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -121,6 +136,25 @@ public nonisolated struct QueueLimited: Sendable {
   public var queue: String = String()
 
   public var perMinute: UInt32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The versions that get the new steps of a queue. An empty version stands for none (since 13).
+public nonisolated struct QueueDeployment: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var current: String = String()
+
+  public var previous: String = String()
+
+  public var canary: String = String()
+
+  public var canaryPercent: UInt32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -248,7 +282,7 @@ nonisolated extension HeldTasksDecided: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".QueueRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}per_minute\0\u{3}next_at\0\u{3}resume_at\0\u{1}turns\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}per_minute\0\u{3}next_at\0\u{3}resume_at\0\u{1}turns\0\u{1}deployment\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -260,12 +294,17 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.nextAt) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.resumeAt) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.turns) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._deployment) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.perMinute != 0 {
       try visitor.visitSingularUInt32Field(value: self.perMinute, fieldNumber: 1)
     }
@@ -278,6 +317,9 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.turns.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.turns, fieldNumber: 4)
     }
+    try { if let v = self._deployment {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -286,6 +328,7 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.nextAt != rhs.nextAt {return false}
     if lhs.resumeAt != rhs.resumeAt {return false}
     if lhs.turns != rhs.turns {return false}
+    if lhs._deployment != rhs._deployment {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -293,7 +336,7 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension QueueTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".QueueTurn"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}agent\0\u{1}user\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}agent\0\u{1}user\0\u{1}version\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -303,6 +346,7 @@ nonisolated extension QueueTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.agent) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.version) }()
       default: break
       }
     }
@@ -315,12 +359,16 @@ nonisolated extension QueueTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if !self.user.isEmpty {
       try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
     }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: QueueTurn, rhs: QueueTurn) -> Bool {
     if lhs.agent != rhs.agent {return false}
     if lhs.user != rhs.user {return false}
+    if lhs.version != rhs.version {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -356,6 +404,51 @@ nonisolated extension QueueLimited: SwiftProtobuf.Message, SwiftProtobuf._Messag
   public static func ==(lhs: QueueLimited, rhs: QueueLimited) -> Bool {
     if lhs.queue != rhs.queue {return false}
     if lhs.perMinute != rhs.perMinute {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension QueueDeployment: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".QueueDeployment"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}current\0\u{1}previous\0\u{1}canary\0\u{3}canary_percent\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.current) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.previous) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.canary) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.canaryPercent) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.current.isEmpty {
+      try visitor.visitSingularStringField(value: self.current, fieldNumber: 1)
+    }
+    if !self.previous.isEmpty {
+      try visitor.visitSingularStringField(value: self.previous, fieldNumber: 2)
+    }
+    if !self.canary.isEmpty {
+      try visitor.visitSingularStringField(value: self.canary, fieldNumber: 3)
+    }
+    if self.canaryPercent != 0 {
+      try visitor.visitSingularUInt32Field(value: self.canaryPercent, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: QueueDeployment, rhs: QueueDeployment) -> Bool {
+    if lhs.current != rhs.current {return false}
+    if lhs.previous != rhs.previous {return false}
+    if lhs.canary != rhs.canary {return false}
+    if lhs.canaryPercent != rhs.canaryPercent {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

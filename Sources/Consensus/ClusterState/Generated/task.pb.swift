@@ -188,6 +188,9 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
   case budget // = 6
   case rejected // = 7
   case `internal` // = 8
+
+  /// A replay has left the stored path (since 13).
+  case diverged // = 9
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -205,6 +208,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     case 6: self = .budget
     case 7: self = .rejected
     case 8: self = .internal
+    case 9: self = .diverged
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -220,6 +224,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     case .budget: return 6
     case .rejected: return 7
     case .internal: return 8
+    case .diverged: return 9
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -235,6 +240,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     .budget,
     .rejected,
     .internal,
+    .diverged,
   ]
 
 }
@@ -602,7 +608,7 @@ nonisolated extension EffectRepeatCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension FailureReasonCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_CODE_UNSPECIFIED\0\u{1}FAILURE_REASON_CODE_AGENTS_FAILED\0\u{1}FAILURE_REASON_CODE_DEADLINE\0\u{1}FAILURE_REASON_CODE_MAX_ATTEMPTS\0\u{1}FAILURE_REASON_CODE_POISON\0\u{1}FAILURE_REASON_CODE_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CODE_BUDGET\0\u{1}FAILURE_REASON_CODE_REJECTED\0\u{1}FAILURE_REASON_CODE_INTERNAL\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_CODE_UNSPECIFIED\0\u{1}FAILURE_REASON_CODE_AGENTS_FAILED\0\u{1}FAILURE_REASON_CODE_DEADLINE\0\u{1}FAILURE_REASON_CODE_MAX_ATTEMPTS\0\u{1}FAILURE_REASON_CODE_POISON\0\u{1}FAILURE_REASON_CODE_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CODE_BUDGET\0\u{1}FAILURE_REASON_CODE_REJECTED\0\u{1}FAILURE_REASON_CODE_INTERNAL\0\u{1}FAILURE_REASON_CODE_DIVERGED\0")
 }
 
 nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

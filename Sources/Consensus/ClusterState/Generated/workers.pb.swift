@@ -70,6 +70,57 @@ public nonisolated enum RouteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
 }
 
+/// What decides the version of a job's worker (since 13).
+public nonisolated enum JobKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The job's own version.
+  case bound // = 0
+
+  /// The step has not started, and goes to the queue's current version.
+  case new // = 1
+
+  /// The same, but it goes to the canary while the queue has one.
+  case canary // = 2
+
+  /// The job's own version, and the worker must support dry replays.
+  case dryReplay // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .bound
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .bound
+    case 1: self = .new
+    case 2: self = .canary
+    case 3: self = .dryReplay
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .bound: return 0
+    case .new: return 1
+    case .canary: return 2
+    case .dryReplay: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [JobKindCode] = [
+    .bound,
+    .new,
+    .canary,
+    .dryReplay,
+  ]
+
+}
+
 public nonisolated enum CheckpointContentCode: SwiftProtobuf.Enum, Swift.CaseIterable {
   public typealias RawValue = Int
   case value // = 0
@@ -135,6 +186,9 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
   /// Rows were removed before PostgreSQL had them.
   case gap // = 12
+
+  /// (since 13)
+  case moved // = 13
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -156,6 +210,7 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 10: self = .retriedError
     case 11: self = .resumed
     case 12: self = .gap
+    case 13: self = .moved
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -175,6 +230,7 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .retriedError: return 10
     case .resumed: return 11
     case .gap: return 12
+    case .moved: return 13
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -194,6 +250,7 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .retriedError,
     .resumed,
     .gap,
+    .moved,
   ]
 
 }
@@ -283,6 +340,18 @@ public nonisolated struct JobRecord: @unchecked Sendable {
     set {_uniqueStorage()._user = newValue}
   }
 
+  /// The remaining fields are used since 13.
+  public var kindCode: JobKindCode {
+    get {_storage._kindCode}
+    set {_uniqueStorage()._kindCode = newValue}
+  }
+
+  /// Empty for any.
+  public var version: String {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -321,6 +390,11 @@ public nonisolated struct Lease: Sendable {
   public var hasGrant: Bool {self._grant != nil}
   /// Clears the value of `grant`. Subsequent reads from it will return its default value.
   public mutating func clearGrant() {self._grant = nil}
+
+  /// These two describe the worker (since 13).
+  public var version: String = String()
+
+  public var supportsDryReplay: Bool = false
 
   /// A model call has got the stored response of another branch.
   public var movedModelCalls: Bool = false
@@ -416,6 +490,11 @@ public nonisolated struct JobsClaimed: Sendable {
   public var hasGrant: Bool {self._grant != nil}
   /// Clears the value of `grant`. Subsequent reads from it will return its default value.
   public mutating func clearGrant() {self._grant = nil}
+
+  /// The remaining fields are used since 13.
+  public var version: String = String()
+
+  public var supportsDryReplay: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -879,6 +958,12 @@ public nonisolated struct CheckpointRecord: @unchecked Sendable {
     set {_uniqueStorage()._isExpired = newValue}
   }
 
+  /// A resume has discarded the content of this pending row (since 13).
+  public var isDiscarded: Bool {
+    get {_storage._isDiscarded}
+    set {_uniqueStorage()._isDiscarded = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -910,6 +995,13 @@ public nonisolated struct HistoryNote: Sendable {
   /// The rows that a resume discarded, or that are missing.
   public var count: UInt32 = 0
 
+  /// The remaining fields are used since 13. The version of an attempt's worker, or the target of a move or a resume.
+  public var version: String = String()
+
+  public var fromVersion: String = String()
+
+  public var isForced: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -925,6 +1017,9 @@ public nonisolated struct Resumption: Sendable {
   public var from: String = String()
 
   public var step: UInt32 = 0
+
+  /// Pins the steps that continue; empty to leave them as they are (since 13).
+  public var version: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -990,17 +1085,21 @@ nonisolated extension RouteCode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ROUTE_CODE_NODE\0\u{1}ROUTE_CODE_TO_WORKERS\0\u{1}ROUTE_CODE_WITH_WORKERS\0")
 }
 
+nonisolated extension JobKindCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0JOB_KIND_CODE_BOUND\0\u{1}JOB_KIND_CODE_NEW\0\u{1}JOB_KIND_CODE_CANARY\0\u{1}JOB_KIND_CODE_DRY_REPLAY\0")
+}
+
 nonisolated extension CheckpointContentCode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CHECKPOINT_CONTENT_CODE_VALUE\0\u{1}CHECKPOINT_CONTENT_CODE_ERROR\0\u{1}CHECKPOINT_CONTENT_CODE_PENDING\0")
 }
 
 nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOTE_CODE_UNSPECIFIED\0\u{1}NOTE_CODE_ATTEMPT_COMPLETED\0\u{1}NOTE_CODE_ATTEMPT_FAILED\0\u{1}NOTE_CODE_ATTEMPT_WAITING\0\u{1}NOTE_CODE_ATTEMPT_RELEASED\0\u{1}NOTE_CODE_ATTEMPT_LOST\0\u{1}NOTE_CODE_ATTEMPT_INTERRUPTED\0\u{1}NOTE_CODE_APPROVED\0\u{1}NOTE_CODE_REJECTED\0\u{1}NOTE_CODE_UNDECIDED\0\u{1}NOTE_CODE_RETRIED_ERROR\0\u{1}NOTE_CODE_RESUMED\0\u{1}NOTE_CODE_GAP\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOTE_CODE_UNSPECIFIED\0\u{1}NOTE_CODE_ATTEMPT_COMPLETED\0\u{1}NOTE_CODE_ATTEMPT_FAILED\0\u{1}NOTE_CODE_ATTEMPT_WAITING\0\u{1}NOTE_CODE_ATTEMPT_RELEASED\0\u{1}NOTE_CODE_ATTEMPT_LOST\0\u{1}NOTE_CODE_ATTEMPT_INTERRUPTED\0\u{1}NOTE_CODE_APPROVED\0\u{1}NOTE_CODE_REJECTED\0\u{1}NOTE_CODE_UNDECIDED\0\u{1}NOTE_CODE_RETRIED_ERROR\0\u{1}NOTE_CODE_RESUMED\0\u{1}NOTE_CODE_GAP\0\u{1}NOTE_CODE_MOVED\0")
 }
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0")
 
   fileprivate class _StorageClass {
     var _step: UInt32 = 0
@@ -1016,6 +1115,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _needsProtocolTwo: Bool = false
     var _expiries: UInt32 = 0
     var _user: String = String()
+    var _kindCode: JobKindCode = .bound
+    var _version: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1039,6 +1140,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _needsProtocolTwo = source._needsProtocolTwo
       _expiries = source._expiries
       _user = source._user
+      _kindCode = source._kindCode
+      _version = source._version
     }
   }
 
@@ -1070,6 +1173,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._needsProtocolTwo) }()
         case 12: try { try decoder.decodeSingularUInt32Field(value: &_storage._expiries) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
+        case 14: try { try decoder.decodeSingularEnumField(value: &_storage._kindCode) }()
+        case 15: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
         default: break
         }
       }
@@ -1121,6 +1226,12 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._user.isEmpty {
         try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 13)
       }
+      if _storage._kindCode != .bound {
+        try visitor.visitSingularEnumField(value: _storage._kindCode, fieldNumber: 14)
+      }
+      if !_storage._version.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1143,6 +1254,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._needsProtocolTwo != rhs_storage._needsProtocolTwo {return false}
         if _storage._expiries != rhs_storage._expiries {return false}
         if _storage._user != rhs_storage._user {return false}
+        if _storage._kindCode != rhs_storage._kindCode {return false}
+        if _storage._version != rhs_storage._version {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1154,7 +1267,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lease"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{4}R\u{1}moved_model_calls\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}P\u{1}moved_model_calls\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1170,6 +1283,8 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.reservations) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isOverBudget) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
       case 90: try { try decoder.decodeSingularBoolField(value: &self.movedModelCalls) }()
       default: break
       }
@@ -1205,6 +1320,12 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     try { if let v = self._grant {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 9)
+    }
+    if self.supportsDryReplay != false {
+      try visitor.visitSingularBoolField(value: self.supportsDryReplay, fieldNumber: 10)
+    }
     if self.movedModelCalls != false {
       try visitor.visitSingularBoolField(value: self.movedModelCalls, fieldNumber: 90)
     }
@@ -1220,6 +1341,8 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if lhs.reservations != rhs.reservations {return false}
     if lhs.isOverBudget != rhs.isOverBudget {return false}
     if lhs._grant != rhs._grant {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
     if lhs.movedModelCalls != rhs.movedModelCalls {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -1332,7 +1455,7 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobsClaimed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1347,6 +1470,8 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.agents) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isProtocolTwo) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
       default: break
       }
     }
@@ -1378,6 +1503,12 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._grant {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 8)
+    }
+    if self.supportsDryReplay != false {
+      try visitor.visitSingularBoolField(value: self.supportsDryReplay, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1389,6 +1520,8 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.agents != rhs.agents {return false}
     if lhs.isProtocolTwo != rhs.isProtocolTwo {return false}
     if lhs._grant != rhs._grant {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1949,7 +2082,7 @@ nonisolated extension ChildSpawned: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0\u{1}wait\0\u{1}message\0\u{1}child\0\u{3}rejected_by\0\u{3}is_expired\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0\u{1}wait\0\u{1}message\0\u{1}child\0\u{3}rejected_by\0\u{3}is_expired\0\u{3}is_discarded\0")
 
   fileprivate class _StorageClass {
     var _value: Payload? = nil
@@ -1966,6 +2099,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _child: ChildRecord? = nil
     var _rejectedBy: String = String()
     var _isExpired: Bool = false
+    var _isDiscarded: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1990,6 +2124,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       _child = source._child
       _rejectedBy = source._rejectedBy
       _isExpired = source._isExpired
+      _isDiscarded = source._isDiscarded
     }
   }
 
@@ -2022,6 +2157,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._child) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._rejectedBy) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isExpired) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._isDiscarded) }()
         default: break
         }
       }
@@ -2076,6 +2212,9 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._isExpired != false {
         try visitor.visitSingularBoolField(value: _storage._isExpired, fieldNumber: 14)
       }
+      if _storage._isDiscarded != false {
+        try visitor.visitSingularBoolField(value: _storage._isDiscarded, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2099,6 +2238,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._child != rhs_storage._child {return false}
         if _storage._rejectedBy != rhs_storage._rejectedBy {return false}
         if _storage._isExpired != rhs_storage._isExpired {return false}
+        if _storage._isDiscarded != rhs_storage._isDiscarded {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2110,7 +2250,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".HistoryNote"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}step\0\u{1}name\0\u{1}actor\0\u{1}subject\0\u{1}message\0\u{1}count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}step\0\u{1}name\0\u{1}actor\0\u{1}subject\0\u{1}message\0\u{1}count\0\u{1}version\0\u{3}from_version\0\u{3}is_forced\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2125,6 +2265,9 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 5: try { try decoder.decodeSingularStringField(value: &self.subject) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.fromVersion) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.isForced) }()
       default: break
       }
     }
@@ -2152,6 +2295,15 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.count != 0 {
       try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 7)
     }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 8)
+    }
+    if !self.fromVersion.isEmpty {
+      try visitor.visitSingularStringField(value: self.fromVersion, fieldNumber: 9)
+    }
+    if self.isForced != false {
+      try visitor.visitSingularBoolField(value: self.isForced, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2163,6 +2315,9 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.subject != rhs.subject {return false}
     if lhs.message != rhs.message {return false}
     if lhs.count != rhs.count {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.fromVersion != rhs.fromVersion {return false}
+    if lhs.isForced != rhs.isForced {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2170,7 +2325,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Resumption"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0\u{1}version\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2180,6 +2335,7 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.from) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.version) }()
       default: break
       }
     }
@@ -2192,12 +2348,16 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.step != 0 {
       try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 2)
     }
+    if !self.version.isEmpty {
+      try visitor.visitSingularStringField(value: self.version, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Resumption, rhs: Resumption) -> Bool {
     if lhs.from != rhs.from {return false}
     if lhs.step != rhs.step {return false}
+    if lhs.version != rhs.version {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

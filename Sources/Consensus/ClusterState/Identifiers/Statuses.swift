@@ -93,6 +93,7 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
     case budget = 6
     case rejected = 7
     case `internal` = 8
+    case diverged = 9
 
     public var name: String {
         switch self {
@@ -104,6 +105,7 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
         case .budget: "budget"
         case .rejected: "rejected"
         case .internal: "internal"
+        case .diverged: "diverged"
         }
     }
 }

@@ -10,5 +10,5 @@ extension ClusterState {
             + tables.cluster.changeCount
     }
 
-    public var hasLeasedJobs: Bool { !indexes.jobs.leases.isEmpty }
+    public var hasLeasedJobs: Bool { !indexes.jobs.leases.isEmpty || !indexes.replays.leases.isEmpty }
 }

@@ -4,6 +4,8 @@ import SwiftProtobuf
 public struct JobView: Sendable {
     public let task: TaskView
     public let record: JobRecord
+
+    public var isDryReplay: Bool { record.kindCode == .dryReplay }
 }
 
 /// A checkpoint or an approval request of a step.
@@ -22,16 +24,18 @@ extension ClusterState {
 
     /// The waiting job that is due first.
     public func firstJob(tenant: String, queue: String) -> JobView? {
-        indexes.jobs.first(in: BytesKey([tenant.utf8, queue.utf8]), for: .all).flatMap(view)
+        indexes.jobs.first(in: BytesKey([tenant.utf8, queue.utf8]), where: { _ in true }).flatMap(view)
     }
 
     /// The classes of a queue that have jobs which can be claimed now.
     public func jobClasses(tenant: String, queue: String) -> [(jobClass: JobClass, waiting: Int)] {
         let key = BytesKey([tenant.utf8, queue.utf8])
-        guard mayStartWork, !isThrottled(key) else { return [] }
+        let replays = indexes.replays.classes(in: key)
+        guard mayStartWork, !isThrottled(key) else { return replays }
         let classes = indexes.jobs.classes(in: key)
-        guard areLeasesLimited else { return classes }
-        return classes.filter { indexes.jobs.turn(after: "", among: [$0.jobClass], mayLease: mayLease) != nil }
+        guard areLeasesLimited else { return replays + classes }
+        return replays
+            + classes.filter { indexes.jobs.turn(after: "", among: [$0.jobClass], mayLease: mayLease) != nil }
     }
 
     public func queue(tenant: String, name: String) -> QueueRecord {
@@ -42,9 +46,10 @@ extension ClusterState {
         indexes.jobs.counts[BytesKey([tenant.utf8, queue.utf8])] ?? QueueCounts()
     }
 
-    /// The queues that have jobs or that an agent names, sorted.
+    /// The queues that have jobs or started steps, or that an agent names, sorted.
     public func workerQueues(tenant: String) -> [String] {
-        let used = indexes.jobs.counts.compactMap { $0.key.tenantAndName }.filter { $0.tenant == tenant }.map(\.name)
+        let keys = indexes.jobs.counts.map(\.key) + indexes.bindings.openSteps.map(\.key.queue)
+        let used = keys.compactMap(\.tenantAndName).filter { $0.tenant == tenant }.map(\.name)
         return Set(used + agents(tenant: tenant).map(\.record.spec.queue)).subtracting([""]).sorted()
     }
 

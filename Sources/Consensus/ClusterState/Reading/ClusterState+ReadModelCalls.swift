@@ -23,8 +23,13 @@ extension ClusterState {
         -> ModelResponseMatch?
     {
         var best: ModelResponseMatch?
+        let takenInDryReplay = replay(leased: caller.leaseSha256)?.taken ?? []
         for (index, row) in occurrences(of: request, key, step: step).enumerated() where row.isModelResponse {
-            let last = row.details.modelCaller
+            var last = row.details.modelCaller
+            if let taken = takenInDryReplay.first(where: { $0.sequence == row.sequence }) {
+                last.leaseSha256 = caller.leaseSha256
+                last.callID = taken.callID
+            }
             let occurrence = UInt64(index + 1)
             if last.leaseSha256 == caller.leaseSha256 {
                 if last.callID == caller.callID { return ModelResponseMatch(kind: .repeated, occurrence: occurrence) }

@@ -24,6 +24,13 @@ extension ClusterState {
         head.head.children = task.record.children
         // Encoded messages can be concatenated, so each row is encoded by itself to learn its size.
         var rows = [head]
+        // They come before the steps, whose rows settle them.
+        for binding in task.record.bindings {
+            var row = ResumeBinding()
+            row.binding = binding
+            if let kept = instructions(ofStep: binding.step, of: task) { row.instructions = kept }
+            rows.append(.with { $0.bindings = [row] })
+        }
         for step in steps(of: task.key) {
             guard let record = step.record, let attempt = step.attempt else { continue }
             var row = ResumeStep()
@@ -47,6 +54,45 @@ extension ClusterState {
         }
         let parts = Self.packed(rows + streamResumeRows(of: task.key))
         return parts.allSatisfy { $0.count + Self.resumeCommandBytes <= limits.commandBytes } ? parts : nil
+    }
+
+    /// A copy in which a task that only PostgreSQL has can be read like a live one. Its indexes and its hash do not
+    /// include the task, so no entry may be applied to it.
+    public func including(_ key: TaskKey, spec: TaskSpec, parts: [ResumePart]) -> ClusterState {
+        var copy = self
+        var record = TaskRecord()
+        record.status = .failed
+        record.isResumable = true
+        for part in parts {
+            var changes = ChangeLog()
+            if part.hasHead {
+                record.runAttempt = part.head.runAttempt
+                record.approvals = part.head.approvals
+            }
+            for row in part.bindings {
+                record.bindings.append(row.binding)
+                guard row.hasInstructions, let place = row.binding.instructionsKey(tenant: key.tenant) else { continue }
+                copy.tables.instructions.put(row.instructions, at: place, &changes)
+            }
+            for row in part.steps {
+                let place = StepKey(task: key, step: row.step, attempt: row.attempt)
+                copy.tables.steps.put(row.record, at: place, &changes)
+            }
+            for row in part.checkpoints {
+                let place = CheckpointKey(key, step: row.step, isApproval: row.isApproval, name: row.name)
+                copy.tables.checkpoints.put(row.record, at: place, &changes)
+                record.count(row.record, at: place)
+            }
+            for row in part.streamRows {
+                guard let place = StreamKey(key, suffix: ArraySlice(row.key)), place.isPart else { continue }
+                copy.tables.streams.put(row.record, at: place, &changes)
+                record.stream.count(row.record, at: place)
+            }
+        }
+        var changes = ChangeLog()
+        copy.tables.specs.put(spec, at: key, &changes)
+        copy.tables.tasks.put(record, at: key, &changes)
+        return copy
     }
 
     private static func packed(_ rows: [ResumePart]) -> [[UInt8]] {

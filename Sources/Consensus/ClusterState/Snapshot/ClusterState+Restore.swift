@@ -131,6 +131,13 @@ extension ClusterState {
             return true
         case .models: return tables.models.restore(key: key, record: record) != nil
         case .streams: return tables.streams.restore(key: key, record: record) != nil
+        case .instructions: return tables.instructions.restore(key: key, record: record) != nil
+        case .replays:
+            guard let (key, record) = tables.replays.restore(key: key, record: record), record.task != nil,
+                record.job.dueAt == key.value
+            else { return false }
+            indexes.replayChanged(key, from: nil, to: record)
+            return true
         }
     }
 
@@ -174,6 +181,7 @@ extension ClusterState {
             if row.record.approvals.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.jobs.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.suspensions.contains(where: { $0.step >= steps }) { return .tasks }
+            if row.record.bindings.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.effects.contains(where: { $0.step >= steps }) { return .tasks }
         }
         for (key, _) in tables.steps.rows {

@@ -58,6 +58,8 @@ struct RowCursor: Sendable {
         case .revocations: append(tables.revocations, to: &bytes, limit)
         case .queues: append(tables.queues, to: &bytes, limit)
         case .streams: append(tables.streams, to: &bytes, limit)
+        case .instructions: append(tables.instructions, to: &bytes, limit)
+        case .replays: append(tables.replays, to: &bytes, limit)
         }
     }
 

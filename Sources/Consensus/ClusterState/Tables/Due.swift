@@ -28,6 +28,7 @@ struct Timers: Sendable {
         case jobResumption(TaskKey)
         /// A queue's rate limit allows the next claim.
         case queueResumption(BytesKey)
+        case replayExpiry(NumberKey)
     }
 
     var deadlines = OrderedSet<Due<TaskKey>>()
@@ -41,12 +42,13 @@ struct Timers: Sendable {
     var documentExpiries = OrderedSet<Due<BytesKey>>()
     var jobResumptions = OrderedSet<Due<TaskKey>>()
     var queueResumptions = OrderedSet<Due<BytesKey>>()
+    var replayExpiries = OrderedSet<Due<NumberKey>>()
 
     var count: Int {
         deadlines.count + cancelTimeouts.count + idempotencyExpiries.count + evictions.count + tombstoneExpiries.count
             + breakers.count + resumptions.count + credentialExpiries.count + documentExpiries.count
             + jobResumptions.count
-            + queueResumptions.count
+            + queueResumptions.count + replayExpiries.count
     }
 
     var first: (time: ClusterTime, timer: Timer)? {
@@ -66,6 +68,7 @@ struct Timers: Sendable {
         if let due = documentExpiries.first { consider(due.time, .documentExpiry(due.subject)) }
         if let due = jobResumptions.first { consider(due.time, .jobResumption(due.subject)) }
         if let due = queueResumptions.first { consider(due.time, .queueResumption(due.subject)) }
+        if let due = replayExpiries.first { consider(due.time, .replayExpiry(due.subject)) }
         return first
     }
 }

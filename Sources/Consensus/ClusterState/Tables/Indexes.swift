@@ -16,6 +16,9 @@ struct Indexes: Sendable {
     /// Runnable tasks that need no slot.
     private(set) var toWorkers = OrderedSet<QueueKey>()
     private(set) var jobs = JobIndex()
+    /// The dry replays without an outcome.
+    private(set) var replays = JobIndex()
+    private(set) var bindings = BindingIndex()
     private(set) var waits = WaitIndex()
     private(set) var restoring = OrderedSet<TaskKey>()
     private(set) var dependents = OrderedSet<DependentKey>()
@@ -76,6 +79,7 @@ struct Indexes: Sendable {
         moveToWorkers(key, from: old, to: new)
         jobs.taskChanged(key, from: old?.jobs ?? [], to: new?.jobs ?? [])
         waits.taskChanged(key, from: old, to: new)
+        bindings.taskChanged(key, from: old, to: new)
         if old?.isRestoring == true { restoring.remove(key) }
         if new?.isRestoring == true { restoring.insert(key) }
         timers.jobResumptions.reschedule(key, from: old?.jobResumeAt ?? 0, to: new?.jobResumeAt ?? 0)
@@ -289,6 +293,12 @@ struct Indexes: Sendable {
 
     mutating func queueChanged(_ key: BytesKey, from old: QueueRecord?, to new: QueueRecord?) {
         timers.queueResumptions.reschedule(key, from: old?.resumeAt ?? 0, to: new?.resumeAt ?? 0)
+    }
+
+    mutating func replayChanged(_ key: NumberKey, from old: ReplayRecord?, to new: ReplayRecord?) {
+        guard let task = (new ?? old)?.task else { preconditionFailure("a replay names a task") }
+        replays.taskChanged(task, from: old?.openJobs ?? [], to: new?.openJobs ?? [])
+        timers.replayExpiries.reschedule(key, from: old?.expiresAt ?? 0, to: new?.expiresAt ?? 0)
     }
 
     mutating func spendingChanged(_ key: BytesKey, from old: SpendingRecord?, to new: SpendingRecord?) {

@@ -5,11 +5,15 @@ public struct JobClass: Hashable, Comparable, Sendable {
     /// Empty for jobs that were offered before `ClusterState.journalSince`.
     let agent: [UInt8]
     fileprivate let needsProtocolTwo: Bool
+    let kind: JobKindCode
+    let version: [UInt8]
 
     init(_ job: JobRecord, tenant: String) {
         queue = BytesKey([tenant.utf8, job.queue.utf8])
         agent = Array(job.agent.utf8)
         needsProtocolTwo = job.needsProtocolTwo
+        kind = job.kindCode
+        version = Array(job.version.utf8)
     }
 
     /// Sorts before all other classes of the queue.
@@ -17,37 +21,47 @@ public struct JobClass: Hashable, Comparable, Sendable {
         self.queue = queue
         agent = []
         needsProtocolTwo = false
+        kind = .bound
+        version = []
     }
 
     public func hash(into hasher: inout Hasher) {
         hasher.combine(queue.bytes)
         hasher.combine(agent)
         hasher.combine(needsProtocolTwo)
+        hasher.combine(kind)
+        hasher.combine(version)
     }
 
     public static func < (left: JobClass, right: JobClass) -> Bool {
         if left.queue != right.queue { return left.queue < right.queue }
         if !Bytes.equal(left.agent, right.agent) { return Bytes.precedes(left.agent, right.agent) }
+        if left.kind != right.kind { return left.kind.rawValue < right.kind.rawValue }
+        if !Bytes.equal(left.version, right.version) { return Bytes.precedes(left.version, right.version) }
         return !left.needsProtocolTwo && right.needsProtocolTwo
     }
 }
 
 /// The jobs that one worker can run.
 public struct JobFilter: Sendable {
-    static let all = JobFilter(agents: [], isProtocolTwo: true)
-
     /// Empty for all agents.
     private let agents: Set<[UInt8]>
     private let isProtocolTwo: Bool
+    private let supportsDryReplay: Bool
+    let version: String
 
-    public init(agents: [String], isProtocolTwo: Bool) {
-        self.agents = Set(agents.map { Array($0.utf8) })
-        self.isProtocolTwo = isProtocolTwo
+    public init(_ claim: JobsClaimed) {
+        agents = Set(claim.agents.map { Array($0.utf8) })
+        isProtocolTwo = claim.isProtocolTwo
+        supportsDryReplay = claim.supportsDryReplay
+        version = claim.version
     }
 
-    public init(_ claim: JobsClaimed) { self.init(agents: claim.agents, isProtocolTwo: claim.isProtocolTwo) }
-
-    public func accepts(_ jobClass: JobClass) -> Bool {
+    /// - Parameter state: its deployments decide the version of the steps that have not started.
+    public func accepts(_ jobClass: JobClass, in state: ClusterState) -> Bool {
+        guard supportsDryReplay || jobClass.kind != .dryReplay else { return false }
+        let required = state.requiredVersion(of: jobClass)
+        guard required.isEmpty || Bytes.equal(required, version) else { return false }
         guard isProtocolTwo || !jobClass.needsProtocolTwo else { return false }
         return agents.isEmpty || jobClass.agent.isEmpty || agents.contains(jobClass.agent)
     }

@@ -27,6 +27,7 @@ struct JobIndex: Sendable {
     private(set) var waiting = OrderedSet<Place>()
     private var turns = OrderedSet<Turn>()
     private(set) var waitingCounts = OrderedMap<JobClass, Int>()
+    private(set) var runningCounts = OrderedMap<JobClass, Int>()
     private(set) var leases = OrderedMap<StateHash, Place>()
     /// By tenant and queue.
     private(set) var counts = OrderedMap<BytesKey, QueueCounts>()
@@ -43,6 +44,7 @@ struct JobIndex: Sendable {
         var count = counts[jobClass.queue] ?? QueueCounts()
         if let lease = job.leaseID {
             count.running += sign
+            runningCounts.add(sign, to: jobClass)
             if sign > 0 { leases.updateValue(place, forKey: lease) } else { leases.removeValue(forKey: lease) }
         } else if job.resumeAt != 0 {
             count.delayed += sign
@@ -51,21 +53,12 @@ struct JobIndex: Sendable {
             if sign > 0 { waiting.insert(place) } else { waiting.remove(place) }
             let turn = Turn(user: UserKey(job.user), place: place)
             if sign > 0 { turns.insert(turn) } else { turns.remove(turn) }
-            countWaiting(jobClass, by: sign)
+            waitingCounts.add(sign, to: jobClass)
         }
         if count == QueueCounts() {
             counts.removeValue(forKey: jobClass.queue)
         } else {
             counts.updateValue(count, forKey: jobClass.queue)
-        }
-    }
-
-    private mutating func countWaiting(_ jobClass: JobClass, by sign: Int) {
-        let count = (waitingCounts[jobClass] ?? 0) + sign
-        if count == 0 {
-            waitingCounts.removeValue(forKey: jobClass)
-        } else {
-            waitingCounts.updateValue(count, forKey: jobClass)
         }
     }
 
@@ -98,9 +91,9 @@ struct JobIndex: Sendable {
         return nil
     }
 
-    /// The job of a queue that is due first, among those that the filter accepts.
-    func first(in queue: BytesKey, for filter: JobFilter) -> Place? {
-        let firsts = classes(in: queue).filter { filter.accepts($0.jobClass) }.compactMap { jobClass, _ in
+    /// The job of a queue that is due first, among the accepted classes.
+    func first(in queue: BytesKey, where accepts: (JobClass) -> Bool) -> Place? {
+        let firsts = classes(in: queue).filter { accepts($0.jobClass) }.compactMap { jobClass, _ in
             waiting.first(from: Place(jobClass: jobClass, dueAt: 0, task: TaskKey(beforeTasksOf: ""), step: 0))
         }
         return firsts.min { ($0.dueAt, $0.task, $0.step) < ($1.dueAt, $1.task, $1.step) }
@@ -127,6 +120,7 @@ extension JobRecord {
         step == other.step && dueAt == other.dueAt && resumeAt == other.resumeAt
             && needsProtocolTwo == other.needsProtocolTwo && leaseID == other.leaseID && Bytes.equal(queue, other.queue)
             && Bytes.equal(agent, other.agent) && Bytes.equal(user, other.user)
+            && kindCode == other.kindCode && Bytes.equal(version, other.version)
     }
 }
 

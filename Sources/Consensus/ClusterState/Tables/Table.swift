@@ -38,6 +38,8 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case revocations = 34
     case queues = 35
     case streams = 36
+    case instructions = 37
+    case replays = 38
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

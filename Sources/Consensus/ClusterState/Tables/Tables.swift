@@ -36,6 +36,8 @@ struct Tables: Sendable {
     var revocations = Table<BytesKey, Row<RevocationRecord>>(.revocations)
     var queues = Table<BytesKey, Row<QueueRecord>>(.queues)
     var streams = Table<StreamKey, Row<StreamRecord>>(.streams)
+    var instructions = Table<BytesKey, Row<Instructions>>(.instructions)
+    var replays = Table<NumberKey, Row<ReplayRecord>>(.replays)
 }
 
 extension Tables {
@@ -52,7 +54,8 @@ extension Tables {
             "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
             "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
-            "queues": queues.count, "streams": streams.count,
+            "queues": queues.count, "streams": streams.count, "instructions": instructions.count,
+            "replays": replays.count,
         ]
     }
 

@@ -13,11 +13,17 @@ public struct KnownAgents: Sendable {
         made = state.agents(tenant: tenant).filter { $0.record.isUsable(in: scope) }
     }
 
-    /// The agents that may run the steps of a task.
-    init(_ builtIn: AgentCatalog, in state: ClusterState, for task: TaskView) {
+    /// The agent of a step, with the prompt and the model that the step started with.
+    init(_ builtIn: AgentCatalog, in state: ClusterState, forStep step: UInt32, of task: TaskView) {
         self.builtIn = builtIn
-        let named = task.spec.steps.map(\.agent)
-        made = state.agents(tenant: task.key.tenant).filter { named.contains($0.id) && !state.isDeleted(agent: $0.id, for: task) }
+        let id = task.spec.steps[Int(step)].agent
+        if let agent = state.agent(tenant: task.key.tenant, id: id), !state.isDeleted(agent: id, for: task),
+            let instructions = state.instructions(ofStep: step, of: state.task(task.key) ?? task)
+        {
+            made = [agent.with(instructions)]
+        } else {
+            made = []
+        }
     }
 
     /// Nil also for one whose tools this build does not have.

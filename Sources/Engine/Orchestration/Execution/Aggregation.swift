@@ -67,11 +67,9 @@ package enum Aggregation {
             if good.isEmpty {
                 $0.failure = .with {
                     let codes = parts.compactMap { $0.outcome == .failed ? $0.failure?.reasonCode : nil }
-                    $0.reasonCode =
-                        codes.contains(.maxAttempts)
-                        ? .maxAttempts
-                        : [.rejected, .budget].first { code in !codes.isEmpty && codes.allSatisfy { $0 == code } }
-                            ?? .agentsFailed
+                    let decisive = [FailureReasonCode.diverged, .maxAttempts].first { codes.contains($0) }
+                    let shared = [FailureReasonCode.rejected, .budget].first { Set(codes) == [$0] }
+                    $0.reasonCode = decisive ?? shared ?? .agentsFailed
                     $0.message = reasons(parts).cut(toBytes: StepRunner.failureBytes)
                 }
             } else if parts.count == 1 {

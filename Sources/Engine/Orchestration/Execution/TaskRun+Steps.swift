@@ -62,7 +62,7 @@ extension TaskRun {
         let journal = runner.journal?.journal(ofStep: ordinal, attempt: view.record.attempt, of: key)
         return StepRunner.Surroundings(
             taskID: key.id, runAttempt: view.record.runAttempt,
-            agents: KnownAgents(runner.catalog, in: state, for: view),
+            agents: KnownAgents(runner.catalog, in: state, forStep: ordinal, of: view),
             earlier: earlier,
             effects: StepEffects(run: self, ordinal: ordinal),
             checkpoints: state.machineVersion < ClusterState.workersSince

@@ -37,9 +37,10 @@ extension ClusterState {
         account.keyID = current(grant.apiKey)
         let teams = user(tenant: key.tenant, name: account.principal)?.record.spec.allTeams ?? []
         let chargesTaskTeam = !spec.team.isEmpty && (grant.startedBy.isEmpty || teams.contains(spec.team))
+        let lease = task.record.job(ofStep: ordinal)?.lease ?? Lease()
         let step = Attribution.Step(
             taskID: key.id, agent: spec.steps[Int(ordinal)].agent,
-            workerKeyID: current(task.record.job(ofStep: ordinal)?.lease.grant.apiKey ?? ""))
+            workerKeyID: current(lease.grant.apiKey), version: lease.version.isEmpty ? nil : lease.version)
         account.attribution = attribution(
             tenant: key.tenant, keyID: account.keyID, teams: teams, requestedTeam: chargesTaskTeam ? spec.team : nil,
             tags: tags, step: step)

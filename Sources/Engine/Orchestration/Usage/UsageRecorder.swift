@@ -62,6 +62,7 @@ extension UsageCall {
         if let attribution = record.account.attribution {
             series.team = attribution.team ?? ""
             series.agent = attribution.step?.agent ?? ""
+            series.version = attribution.step?.version ?? ""
             series.tags = attribution.tags
             taskID = attribution.step?.taskID
         }

@@ -27,25 +27,24 @@ package struct ModelReplay: Sendable {
             labels: [.known("outcome", ["stored", "replayed", "changed"])])
     }
 
-    /// The leased job of a step, or nil if the step's agent does not replay its model calls.
-    package func replayedJob(ofStep step: UInt32, of key: TaskKey) throws(WorkerError) -> JobRecord? {
+    /// Whether the job's agent replays its model calls.
+    package func applies(to job: JobView) -> Bool {
         let state = cluster.state
-        guard let task = state.task(key), let job = task.record.job(ofStep: step), job.hasLease else {
-            throw .modelCallClosed
-        }
-        let agent = state.agent(tenant: key.tenant, id: task.spec.steps[Int(step)].agent)
+        let agent = state.agent(tenant: job.task.key.tenant, id: job.task.spec.steps[Int(job.record.step)].agent)
         // The running steps of a deleted agent may rely on it.
-        return agent?.record.spec.replayModelCalls ?? state.supportsModelReplay ? job : nil
+        return agent?.record.spec.replayModelCalls ?? state.supportsModelReplay
     }
 
     package func lookUp(
         _ identity: ModelCallIdentity, of key: TaskKey, job: JobRecord, holder: StepHolder
     ) async throws(WorkerError) -> Lookup {
+        let isDryReplay = job.kindCode == .dryReplay
         var call = ReplayableCall(
             cluster: cluster, values: values,
-            journal: journal.journal(ofStep: holder.step, attempt: job.claims, of: key), outcomes: outcomes, key: key,
-            holder: holder, identity: identity)
+            journal: isDryReplay ? nil : journal.journal(ofStep: holder.step, attempt: job.claims, of: key),
+            outcomes: isDryReplay ? nil : outcomes, key: key, holder: holder, identity: identity)
         if let stored = try await call.replay() { return .stored(stored) }
+        if isDryReplay { throw .dryReplay }
         if job.claims > 1 {
             call.superseded = cluster.state.skippedModelResponse(
                 withPrefix: identity.prefix, by: identity.caller, of: key, step: holder.step)

@@ -26,7 +26,8 @@ package struct ReplayableCall: Sendable {
     let cluster: any ClusterService
     let values: ValueStore?
     let journal: StepJournal?
-    let outcomes: CounterFamily
+    /// Nil in a dry replay.
+    let outcomes: CounterFamily?
     let key: TaskKey
     let holder: StepHolder
     let identity: ModelCallIdentity
@@ -49,14 +50,15 @@ package struct ReplayableCall: Sendable {
         entry.model = stored.model
         entry.isReplayed = true
         journal?.record(entry, prompt: [])
-        outcomes.with("replayed").increment()
+        outcomes?.with("replayed").increment()
         return Response(body: body, isStream: stored.isStream, provider: stored.provider)
     }
 
     /// Returns the occurrence that the log has given to this call.
     private func take() async throws(WorkerError) -> UInt64? {
         // Another node may have stored the response to this very call a moment ago.
-        let lease = try await cluster.acknowledgedState().task(key)?.record.job(ofStep: holder.step)?.lease
+        let leaseID = StateHash(bytes: holder.leaseSha256)
+        let lease = leaseID.flatMap(try await cluster.acknowledgedState().readableJob)?.record.lease
         let wait = lease?.movedModelCalls == true ? Self.laterBranchWait : Self.firstBranchWait
         let deadline = ContinuousClock.now + wait
         var command = ModelResponseTaken()
@@ -96,7 +98,7 @@ package struct ReplayableCall: Sendable {
             let bytes: [UInt8] = try response.serializedBytes()
             try await storeRetrying(bytes)
         }
-        outcomes.with(superseded == nil ? "stored" : "changed").increment()
+        outcomes?.with(superseded == nil ? "stored" : "changed").increment()
     }
 
     private func storeRetrying(_ bytes: [UInt8]) async throws(WorkerError) {

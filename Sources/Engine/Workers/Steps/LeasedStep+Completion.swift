@@ -14,16 +14,24 @@ extension LeasedStep {
         case release
         case approval(ApprovalRequested)
         case wait(StepSuspended)
+        /// The outcome of a dry replay.
+        case replay(ReplayOutcomeCode, message: String)
     }
 
     /// What a completion has done to the step. The raw values are labels of a metric.
     package enum Ending: String, CaseIterable {
         case completed, failed, retry, released, approval, wait
+        case dryReplay = "dry_replay"
     }
 
     package func complete(_ completion: Completion, at now: WallTime) async throws(WorkerError) -> Ending {
+        guard !job.isDryReplay else {
+            try await completeDryReplay(completion)
+            return .dryReplay
+        }
         var command: JobReported
         switch completion {
+        case .replay: throw .invalid(field: "replay", reason: "is only for the lease of a dry replay")
         case .wait(var suspension):
             try requireProtocolTwo(for: "a wait")
             suspension.holder = token.holder
@@ -49,6 +57,19 @@ extension LeasedStep {
         try await propose(.jobReported(command))
         if command.report.sparesAttempt { return .released }
         return command.report.outcomeCode == .retry ? .retry : .failed
+    }
+
+    private func completeDryReplay(_ completion: Completion) async throws(WorkerError) {
+        var command = ReplayReported()
+        command.holder = token.holder
+        switch completion {
+        case .replay(let outcome, let message):
+            command.outcomeCode = outcome
+            command.message = message
+        case .release: break
+        case .result, .failure, .approval, .wait: throw .dryReplay
+        }
+        try await propose(.replayReported(command))
     }
 
     /// Puts the step back into its queue after a delay, without counting an attempt.

@@ -26,9 +26,9 @@ package struct LeasedStep: Sendable {
 
     package var key: TaskKey { job.task.key }
 
-    /// Nil until the state machine version has a journal.
+    /// Nil until the state machine version has a journal, and in a dry replay.
     package var journal: StepJournal? {
-        recorder.journal(ofStep: job.record.step, attempt: job.record.claims, of: key)
+        job.isDryReplay ? nil : recorder.journal(ofStep: job.record.step, attempt: job.record.claims, of: key)
     }
 
     /// The error for a lease that has ended since it was checked.

@@ -26,6 +26,15 @@ extension Act {
 }
 
 extension Command.OneOf_Body {
+    /// What the audit event of a command says besides its resource; nil for nothing.
+    var auditDetails: String? {
+        if case .queueDeployed(let command) = self, !command.version.isEmpty {
+            return "version \(command.version) for \(command.percent) percent"
+        }
+        guard case .taskMoved(let command) = self else { return nil }
+        return "\(command.isForced ? "forced to" : "to") version \(command.version)"
+    }
+
     /// What a client's command is about, as the audit chain names it. Empty for those that only nodes propose, and for
     /// those of the room Access, which gets its acts from the handlers.
     package var resource: String {
@@ -47,6 +56,9 @@ extension Command.OneOf_Body {
         case .childSpawned(let command): "task/\(command.child.taskID)"
         case .waitRequested, .stepSuspended: ""
         case .queueLimited(let command): "queue/\(command.queue)"
+        case .queueDeployed(let command): "queue/\(command.queue)"
+        case .taskMoved(let command): "task/\(command.taskID)"
+        case .replayRequested, .replayReported: ""
         case .settingsChanged: "cluster/settings"
         case .memberAdded(let command): "member/\(command.nodeID)"
         case .membersRemoved(let command): "member/\(command.nodeIds.map { "\($0)" }.joined(separator: ","))"

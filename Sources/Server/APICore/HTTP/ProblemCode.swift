@@ -12,6 +12,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case wrongState = "wrong_state"
     case archived
     case staleLease = "stale_lease"
+    case dryReplay = "dry_replay"
+    case diverged
+    case taskBusy = "task_busy"
     case membersRefused = "members_refused"
     case valueLost = "value_lost"
     case preconditionFailed = "precondition_failed"
@@ -47,7 +50,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .notFound, .modelNotFound: 404
         case .methodNotAllowed: 405
         case .requestTimeout: 408
-        case .wrongState, .archived, .staleLease, .membersRefused: 409
+        case .wrongState, .archived, .staleLease, .membersRefused, .dryReplay, .diverged, .taskBusy: 409
         case .valueLost: 410
         case .preconditionFailed: 412
         case .tooLarge: 413
@@ -79,6 +82,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .wrongState: "The current state does not allow this operation"
         case .archived: "The task is finished and has left the live state"
         case .staleLease: "The lease has ended"
+        case .dryReplay: "A dry replay can only read"
+        case .diverged: "The version does not follow the stored path of the task"
+        case .taskBusy: "The task is busy"
         case .valueLost: "The file store has lost the value"
         case .membersRefused: "The membership change was rejected"
         case .preconditionFailed: "The resource has changed since it was read"
@@ -113,7 +119,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .noQuorum, .notReady, .outcomeUnknown, .readTimeout, .policyUnavailable: true
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease, .valueLost,
+            .headersTooLarge, .staleLease, .valueLost, .dryReplay, .diverged, .taskBusy,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .overloaded, .storeUnavailable, .modelNotFound, .contextLengthExceeded,
             .contentPolicyViolation, .insufficientQuota, .rateLimited, .noProviderAvailable, .providersFailed:
@@ -129,7 +135,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .storeUnavailable, .noProviderAvailable: 5
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease, .valueLost,
+            .headersTooLarge, .staleLease, .valueLost, .dryReplay, .diverged, .taskBusy,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .modelNotFound, .contextLengthExceeded, .contentPolicyViolation, .insufficientQuota,
             .rateLimited:

@@ -8,9 +8,10 @@ extension RequestHandler {
     /// The one way from a request into the log: the command carries who asked for it, so that no write is without its
     /// record in the audit chain.
     package func propose(_ body: Command.OneOf_Body, for call: Call) async throws(RequestError) -> Outcome {
-        try await cluster.propose(
-            body, tenant: call.caller.tenant, act: call.act(body.resource).redacted,
-            despiteCongestion: call.isSparedInOverload)
+        var act = call.act(body.resource)
+        if let details = body.auditDetails { act.details = act.details.isEmpty ? details : "\(details), \(act.details)" }
+        return try await cluster.propose(
+            body, tenant: call.caller.tenant, act: act.redacted, despiteCongestion: call.isSparedInOverload)
     }
 
     /// What the client is told of a refusal.

@@ -14,7 +14,7 @@ extension Route {
             (headers.contains("Idempotency-Key"), [422]),
             (headers.contains("If-Match"), [412]),
             (headers.contains("If-None-Match"), [304]),
-            (method != .get && !traits.isProxied, [409]),
+            (method != .get, [409]),
             (traits.isProxied, [404, 502]),
         ]
         let statuses = Set(causes.filter { $0.applies }.flatMap { $0.statuses })

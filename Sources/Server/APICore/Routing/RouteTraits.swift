@@ -22,7 +22,7 @@ package struct RouteTraits: Sendable {
     package var log: RequestLog
     /// Whether the handler of a waiting request is cancelled when its client disconnects.
     package var endsWithClient: Bool
-    /// The request is passed to another server and stores nothing here. It can fail with 502 but not with 409, and
+    /// The request is passed to another server and stores nothing here. It can fail with 502, and
     /// its `Idempotency-Key` is ignored.
     package var isProxied: Bool
     /// Responses contain credentials, so no cache may store them.

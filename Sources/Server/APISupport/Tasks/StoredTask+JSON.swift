@@ -86,6 +86,7 @@ extension StoredTask.Execution {
         json.field("node", node)
         json.field("attempt", attempt)
         json.field("epoch", epoch)
+        json.field("version", versions.last?.version)
         json.field("providers", strings: providers)
         json.usage(inputTokens: inputTokens, outputTokens: outputTokens, costMicroUSD: costMicroUSD)
         json.field("model_version", slice: selected("model_version"))

@@ -18,6 +18,26 @@ package struct WaitingReason: Equatable {
     /// When the next attempt may start, or a timeout ends the wait.
     private(set) var until: WallTime?
 
+    private static func message(
+        forQueued job: JobRecord, of task: TaskView, in state: ClusterState, workers: WorkerPresence
+    ) -> String {
+        let tenant = task.key.tenant
+        let agent = task.spec.steps[Int(job.step)].agent
+        let version = state.requiredVersion(of: job, tenant: tenant)
+        let all = state.jobCounts(tenant: tenant, queue: job.queue)
+        let own = version.isEmpty ? nil : state.versionCounts(tenant: tenant, queue: job.queue)[version]
+        let counts = own ?? VersionCounts(running: all.running, queued: all.waiting)
+        let queue = version.isEmpty ? job.queue : "\(job.queue) with version \(version)"
+        if counts.running > 0 || workers.serves(job.queue, agent: agent, version: version, tenant: tenant) {
+            let requirement = job.needsProtocolTwo ? " \(version.isEmpty ? "with" : "and") protocol 2" : ""
+            return "Waiting for a free worker of \(queue)\(requirement); the queue length is \(counts.queued)."
+        }
+        if workers.serves(job.queue, version: version, tenant: tenant) {
+            return "No worker of \(queue) has the agent \(agent)."
+        }
+        return "There is no worker for \(queue)."
+    }
+
     /// Nil for a task that waits for nothing.
     package init?(_ task: TaskView, in state: ClusterState, now: ClusterMoment, workers: WorkerPresence) {
         let record = task.record
@@ -41,19 +61,8 @@ package struct WaitingReason: Equatable {
                 kind = .capacity
                 message = Self.noRoomForResults
             } else {
-                let counts = state.jobCounts(tenant: task.key.tenant, queue: job.queue)
                 kind = .worker
-                let agent = task.spec.steps[Int(job.step)].agent
-                if counts.running > 0 || workers.serves(job.queue, agent: agent, tenant: task.key.tenant) {
-                    message =
-                        job.needsProtocolTwo
-                        ? "Waiting for a free worker of \(job.queue) with protocol 2; the queue length is \(counts.waiting)."
-                        : "Waiting for a free worker of \(job.queue); the queue length is \(counts.waiting)."
-                } else if workers.serves(job.queue, tenant: task.key.tenant) {
-                    message = "No worker of \(job.queue) has the agent \(agent)."
-                } else {
-                    message = "There is no worker for \(job.queue)."
-                }
+                message = Self.message(forQueued: job, of: task, in: state, workers: workers)
             }
         } else if let suspension = record.suspensions.first {
             if !suspension.topics.isEmpty {

@@ -18,6 +18,11 @@ extension Problem {
                 }
             self.init(.staleLease, reason)
         case .modelCallClosed: self.init(.unauthenticated, WorkerError.modelCallClosedMessage)
+        case .dryReplay:
+            self.init(
+                .dryReplay,
+                "a dry replay can only read what the task has stored; complete it with the field replay or release")
+            headers[.known("X-Should-Retry")] = "false"
         case .budgetExhausted:
             self.init(.insufficientQuota, WorkerError.budgetExhaustedMessage)
             // The OpenAI and Anthropic SDKs would repeat a 429.

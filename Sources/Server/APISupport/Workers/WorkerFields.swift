@@ -1,11 +1,18 @@
 package import APICore
 import AgentRuntime
 package import ClusterState
-import JSON
+package import JSON
 import SwiftProtobuf
 import Workers
 
 extension BodyFields {
+    /// The field `version`.
+    package mutating func workerVersion() -> String? {
+        guard let version = text("version", WorkerVersion.bytes) else { return nil }
+        if !WorkerVersion.isValid(version) { refuse("version", "must be \(WorkerVersion.expectation)") }
+        return version
+    }
+
     package mutating func queues(allowingAll: Bool = false) -> [String]? {
         guard let names = texts("queues", 1...64, atMost: QueueName.limit) else { return nil }
         if names.isEmpty { refuse("queues", "must name at least one queue") }
@@ -27,6 +34,10 @@ extension ClusterState {
             .wrongState,
             "\(subject) needs state machine version \(version), which starts once all nodes have been upgraded")
     }
+}
+
+extension Schemas {
+    package static let workerVersion = text(matching: "^\(WorkerVersion.pattern)$", example: "2027-01-04")
 }
 
 extension JobView {

@@ -17,20 +17,21 @@ extension GatewayRoutes {
     func replaying(_ call: Call, or respond: (ReplayableCall?) async throws(Problem) -> Answer) async throws(Problem)
         -> Answer
     {
-        guard case .lease(let id, let step) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
+        guard case .lease(let id, _) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
         else { return try await respond(nil) }
-        guard let job = try await Problem.reporting({ try replay.replayedJob(ofStep: step, of: key) }) else {
+        // The step may have got another lease while the body arrived.
+        guard let token = LeaseToken(authorization: call.modelCredential), let job = token.readableJob(in: cluster.state)
+        else { throw Problem(WorkerError.modelCallClosed) }
+        guard replay.applies(to: job) else {
+            if job.isDryReplay { throw Problem(WorkerError.dryReplay) }
             return try await respond(nil)
         }
-        // The step may have got another lease while the body arrived.
-        guard let holder = LeaseToken(authorization: call.modelCredential)?.holder,
-            holder.leaseSha256 == job.lease.sha256
-        else { throw Problem(WorkerError.modelCallClosed) }
+        let holder = token.holder
         let found = try await Problem.offLoop {
             let identity = ModelCallIdentity(
                 route: call.template, body: try promptBody(call), source: call.body, origin: try origin(of: call),
                 holder: holder)
-            return try await replay.lookUp(identity, of: key, job: job, holder: holder)
+            return try await replay.lookUp(identity, of: key, job: job.record, holder: holder)
         }
         switch found {
         case .stored(let response): return Answer(replaying: response)

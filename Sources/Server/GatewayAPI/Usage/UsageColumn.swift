@@ -120,6 +120,8 @@ extension UsageTable<UsageCall> {
             .init("status", .text { $0.series.status }),
             .init("latency_ms", .count { $0.latencyMilliseconds }),
         ]
-        return Self(columns: attributes + amounts { $0.amounts })
+        // New columns go last, because programs may read the CSV form by position.
+        let version = UsageColumn<Row>("version", .optionalText { $0.series.version })
+        return Self(columns: attributes + amounts { $0.amounts } + [version])
     }
 }

@@ -169,6 +169,9 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
                 "the usage ledger needs state machine version \(ClusterState.usageSince), which starts once all nodes have been upgraded"
             )
         }
+        if call.query["version"] != nil || call.query["group_by"] == "version", !cluster.state.supportsWorkerVersions {
+            throw Problem(.notReady, "usage by version is available once all nodes have been upgraded")
+        }
         if !call.caller.seesAllUsage { query.scope = TeamScope(user: call.caller.name, teams: call.caller.teams) }
         query.hiddenUsers = try await database.hiddenCreators(call)
         return query

@@ -18,6 +18,7 @@ struct WorkersFeature: NodeFeature {
         routeGroups = [
             work, EmitRoute(work, redactor: node.configuration.privacy.redactor(for: .storedOutput)),
             QueueRoutes(api.context, presence: node.workers.presence),
+            DeploymentRoutes(api.context, presence: node.workers.presence), MoveRoute(work), ExportRoute(work),
         ]
         duties = [node.workers.leases.duty]
         services = [BackgroundService(from: .beforeListening, node.workers.run)]

@@ -135,7 +135,8 @@ extension JournalEntry {
         case .modelCall:
             let prompt = content.flatMap { RawJSON.member("prompt", of: $0) }.flatMap { JSONValue.read(Array($0)) }
             return (prompt?.arrayValue ?? []).compactMap(\.stringValue).map(Position.init(message:))
-        case .approval, .log, .resume, .gap, .toolCall, .stream, .supplement, .promptMessage, .wait, .child, .message:
+        case .approval, .log, .resume, .gap, .toolCall, .stream, .supplement, .promptMessage, .wait, .child, .message,
+            .move:
             return []
         }
     }

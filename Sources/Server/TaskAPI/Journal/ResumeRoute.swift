@@ -5,7 +5,6 @@ import ClusterState
 import HTTPTypes
 import JSON
 package import Orchestration
-import Secrets
 import Storage
 import SwiftProtobuf
 import Telemetry
@@ -27,6 +26,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
     package var schemas: [NamedSchema] {
         let fields: [String: JSONValue] = [
             "from": Schemas.text(1...Limits.version1.checkpointNameBytes), "step": Schemas.text(1...limits.stepIDBytes),
+            "version": Schemas.workerVersion,
         ]
         return [("Resumption", Schemas.object(fields, isClosed: true))]
     }
@@ -48,11 +48,12 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
 
     private func resume(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
-        var fields = try fields(of: call, known: ["from", "step"])
+        var fields = try fields(of: call, known: ["from", "step", "version"])
         var command = ExecuteTask()
         command.apiKey = call.caller.grant(in: cluster.state).apiKey
         command.resumption.from = fields.text("from", 1...Limits.version1.checkpointNameBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
+        command.resumption.version = fields.workerVersion() ?? ""
         try fields.check()
         if step != nil, command.resumption.from.isEmpty {
             throw .invalid("step", "needs from; without it, every step that has not completed is resumed")
@@ -61,6 +62,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         try state.require(version: ClusterState.journalSince, for: "resuming a task")
         let task = try await commands.tasks.document(key, state, isStrong: true)
         if !command.resumption.from.isEmpty { command.resumption.step = try ordinal(ofStep: step, in: task) }
+        if !command.resumption.version.isEmpty { try checkVersionChoice(for: task, call, in: state) }
         command.taskID = key.id
         command.requestedBy = call.caller.name
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
@@ -78,6 +80,16 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         }
     }
 
+    /// Only the team of a queue chooses the code that runs its steps.
+    private func checkVersionChoice(for task: StoredTask, _ call: Call, in state: ClusterState) throws(Problem) {
+        try state.require(version: ClusterState.workerVersionsSince, for: "a resume with a version")
+        let queues = task.assignedAgents.compactMap { state.agent(tenant: call.tenant, id: $0)?.record.spec.queue }
+            .filter { !$0.isEmpty }
+        guard !queues.isEmpty else { throw .invalid("version", "needs a task with a step for a worker") }
+        let access = QueueAccess(call.caller, in: state)
+        for queue in queues { try access.requireControl(of: queue, isExclusive: false) }
+    }
+
     private func ordinal(ofStep id: String?, in task: StoredTask) throws(Problem) -> UInt32 {
         if id == nil, task.plan.count == 1 { return 0 }
         guard let place = task.plan.firstIndex(where: { $0.id == id }) else {
@@ -91,27 +103,15 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
     private func checkStoredParts(of task: StoredTask, _ resumption: Resumption, in state: ClusterState)
         async throws(Problem)
     {
-        guard let store = journal.store, let identity = ClusterIdentity(state) else {
+        guard let parts = try await journal.resumeParts(of: task.key, in: state) else {
             throw Self.notResumable(task.status)
         }
-        try await Problem.offLoop { [vault = journal.policy.vault] in
-            let parts: [[UInt8]]
-            do throws(JournalStore.ResumeError) {
-                parts = try await store.resumeParts(of: task.key, in: identity, vault: vault, includesExpired: false)
-            } catch {
-                switch error {
-                case .store(let cause): throw Problem(cause)
-                case .missing: throw Self.notResumable(task.status)
-                case .sealed(let cause): throw Problem(.wrongState, "the task's checkpoints cannot be opened: \(cause)")
-                }
-            }
-            guard !resumption.from.isEmpty else { return }
-            let isKnown = parts.lazy.compactMap(ResumePart.init(stored:)).flatMap(\.checkpoints).contains { row in
-                row.step == resumption.step && !row.isApproval && row.record.sequence > 0
-                    && row.name.utf8.elementsEqual(resumption.from.utf8)
-            }
-            guard isKnown else { throw Self.unknownCheckpoint }
+        guard !resumption.from.isEmpty else { return }
+        let isKnown = parts.lazy.flatMap(\.checkpoints).contains { row in
+            row.step == resumption.step && !row.isApproval && row.record.sequence > 0
+                && row.name.utf8.elementsEqual(resumption.from.utf8)
         }
+        guard isKnown else { throw Self.unknownCheckpoint }
     }
 
     private static let unknownCheckpoint = Problem.invalid(

@@ -50,5 +50,6 @@ extension Schemas {
             "resumed_by": string, "discarded": integer, "count": integer,
             "topics": list(of: string), "children": integer, "until": nullable(time), "task_id": string,
             "detached": boolean, "sent_by": string,
+            "version": nullable(string), "from_version": nullable(string), "forced": boolean, "moved_by": string,
         ])
 }

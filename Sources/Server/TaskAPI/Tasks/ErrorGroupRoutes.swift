@@ -4,6 +4,7 @@ import ClusterState
 import HTTPTypes
 import JSON
 import Logging
+import Orchestration
 package import Storage
 import Telemetry
 
@@ -35,7 +36,7 @@ package struct ErrorGroupRoutes: RouteGroup, RequestHandler {
         var filter = TaskFilter(tenant: call.caller.tenant)
         filter.scope = call.caller.scope
         var reader = QueryParameterReader(query: call.query)
-        filter.readParameters(from: &reader)
+        filter.readParameters(from: &reader, in: cluster.state)
         guard reader.problems.isEmpty else { throw Problem(.badRequest, fields: reader.problems) }
         let limit = try call.limit(limits)
         let state = try await state(for: call)

@@ -133,6 +133,7 @@ extension Schemas {
         "tokens": tokens, "cost_usd": number, "model_version": nullable(string),
         "selection_policy": nullable(word(Selection.Policy.allCases.map(\.rawValue))), "selection_propensity": share,
         "children": integer,
+        "version": ["type": ["string", "null"], "description": "The worker version to which the task is pinned."],
         "children_cost_usd": ["type": "number", "description": "Of all descendants. It is not part of cost_usd."],
         "selection": [
             "type": "array", "items": string, "description": "Why these agents were selected, if AMAS selected them.",

@@ -29,7 +29,7 @@ extension TaskRoutes {
 
     /// `GET /api/v1/tasks`: PostgreSQL merged with the live state, or the live state alone with `partial`.
     func listTasks(_ call: Call) async throws(Problem) -> Answer {
-        let query = try TaskListQuery(call, limits)
+        let query = try TaskListQuery(call, limits, in: cluster.state)
         let state = try await state(for: call)
         let (listing, isPartial) = try await visibleListing(query, state, call)
         let now = moment(in: state)
@@ -117,7 +117,7 @@ extension TaskRoutes {
 }
 
 extension TaskListQuery {
-    fileprivate init(_ call: Call, _ limits: APILimits) throws(Problem) {
+    fileprivate init(_ call: Call, _ limits: APILimits, in state: ClusterState) throws(Problem) {
         self.init(TaskFilter(tenant: call.caller.tenant), limit: limits.pageDefault)
         filter.scope = call.caller.scope
         var reader = QueryParameterReader(query: call.query)
@@ -126,7 +126,7 @@ extension TaskListQuery {
         ) { text in
             TaskStatus.allCases.first { $0.name == text }
         }
-        filter.readParameters(from: &reader)
+        filter.readParameters(from: &reader, in: state)
         let range = 1...limits.pageMaximum
         limit =
             reader.read("limit", "must be a whole number from 1 to \(limits.pageMaximum)") { text in

@@ -53,9 +53,14 @@ public struct LeaseToken: Sendable, CustomReflectable {
     public var text: String { "\(Self.prefix)\(secret.text)_\(String(revision.rawValue, radix: 16))_\(step)_\(taskID)" }
     public var customMirror: Mirror { Mirror(self, children: []) }
 
+    /// Like `job`, but also for the lease of a dry replay, which must change nothing.
+    public func readableJob(in state: ClusterState) -> JobView? {
+        state.readableJob(leased: id).flatMap { $0.task.key.id == taskID && $0.record.step == step ? $0 : nil }
+    }
+
     /// Nil once the lease has ended, and before the state has its revision.
     public func job(in state: ClusterState) -> JobView? {
-        state.job(leased: id).flatMap { $0.task.key.id == taskID && $0.record.step == step ? $0 : nil }
+        readableJob(in: state).flatMap { $0.isDryReplay ? nil : $0 }
     }
 }
 
@@ -63,7 +68,7 @@ extension AccessControl {
     /// A lease calls models in the name of the task's creator, as the task's other steps do, and can do nothing else.
     func principal(withLease lease: LeaseToken) -> Result<Principal, AccessRefusal> {
         let state = log.state
-        guard let job = lease.job(in: state) else {
+        guard let job = lease.readableJob(in: state) else {
             return .failure(state.revision < lease.revision ? .unavailable : .expired)
         }
         guard !state.isRevoked(job) else { return .failure(.expired) }

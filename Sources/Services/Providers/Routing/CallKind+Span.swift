@@ -4,7 +4,7 @@ import Tracing
 extension ProviderGate.CallKind {
     /// Makes one call in a span of OpenTelemetry's GenAI conventions, without content. That of a stream ends with the first word.
     func traced<Value>(
-        _ provider: ProviderConfiguration, _ ask: () async -> ProviderCall.Answer<Value>
+        _ provider: ProviderConfiguration, workerVersion: String?, _ ask: () async -> ProviderCall.Answer<Value>
     ) async -> ProviderCall.Answer<Value> {
         let (operation, model) =
             self == .embeddings ? ("embeddings", provider.embeddingModel ?? "") : ("chat", provider.model)
@@ -13,6 +13,7 @@ extension ProviderGate.CallKind {
         }
         let answer = await LogContext.with(trace: span.traceContext, operation: ask)
         span.updateAttributes {
+            $0["amas.version"] = workerVersion
             $0["gen_ai.operation.name"] = operation
             $0["gen_ai.provider.name"] = provider.id.text
             $0["gen_ai.request.model"] = model

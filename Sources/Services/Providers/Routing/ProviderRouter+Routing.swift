@@ -93,7 +93,10 @@ extension ProviderRouter {
                         hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime)
                     asked.append(this)
                     calls.begin {
-                        var answer = await call.kind.traced(provider) { await ask(provider, pass.key, deadlines) }
+                        let version = call.options.account.attribution?.step?.version
+                        var answer = await call.kind.traced(provider, workerVersion: version) {
+                            await ask(provider, pass.key, deadlines)
+                        }
                         if case .failure(let failure) = answer.result {
                             answer.result = .failure(await self.verified(failure, of: this, until: call.end))
                         }

@@ -30,11 +30,14 @@ public final class Attribution: Sendable {
         public let agent: String
         /// The key that has claimed the step.
         public let workerKeyID: String?
+        /// The version of the step's worker.
+        public let version: String?
 
-        public init(taskID: String, agent: String, workerKeyID: String?) {
+        public init(taskID: String, agent: String, workerKeyID: String?, version: String? = nil) {
             self.taskID = taskID
             self.agent = agent
             self.workerKeyID = workerKeyID
+            self.version = version
         }
     }
 

@@ -8,7 +8,7 @@ public struct JournalEntry: Sendable, Equatable {
         case wait, child, message
         case modelCall = "model_call"
         case toolCall = "tool_call"
-        case stream
+        case stream, move
         /// Content that did not go through the Raft log, for the entry at the same time whose ID it extends.
         case supplement
         /// A message that the prompts of model calls name.

@@ -93,6 +93,7 @@ public struct StateJournal: Sendable {
             kind = .checkpoint
             position = Self.position(of: record, step: step)
         case .resumed: kind = .resume
+        case .moved: kind = .move
         case .gap: kind = .gap
         case .unspecified, .UNRECOGNIZED: return nil
         }
@@ -119,6 +120,7 @@ public struct StateJournal: Sendable {
         case .attempt:
             return entry(row, name: plan[Int(row.step)].agent) { json in
                 json.field("worker", note.actor)
+                json.field("version", note.version.isEmpty ? nil : note.version)
                 json.field("node", raw: nil)
                 json.field("error", note.message.isEmpty ? nil : note.message)
             }
@@ -157,9 +159,17 @@ public struct StateJournal: Sendable {
             return JournalEntry(.stream, at: row.position, until: row.endedAt, step: nil, summary) {
                 $0.field("count", note.count)
             }
+        case .move:
+            return entry(row, name: plan[Int(row.step)].agent) { json in
+                json.field("from_version", note.fromVersion.isEmpty ? nil : note.fromVersion)
+                json.field("version", note.version)
+                json.field("forced", note.isForced)
+                json.field("moved_by", note.actor)
+            }
         case .resume:
             var entry = entry(row, name: row.name) { json in
                 json.field("resumed_by", note.actor)
+                json.field("version", note.version.isEmpty ? nil : note.version)
                 json.field("discarded", note.count)
             }
             if row.name.isEmpty { entry.step = nil }
@@ -213,7 +223,7 @@ public struct StateJournal: Sendable {
         case .approved: "approved"
         case .rejected: "rejected"
         case .undecided: row.endedAt == nil ? "awaited" : "interrupted"
-        case .resumed, .gap, .UNRECOGNIZED: nil
+        case .resumed, .moved, .gap, .UNRECOGNIZED: nil
         case .unspecified where row.kind == .message: row.record.hasWait ? "received" : "unread"
         case .unspecified where row.kind == .wait:
             switch row.record.wait.outcomeCode {

@@ -27,6 +27,7 @@ public struct TaskFilter: Sendable, Equatable {
     /// Words of title or description.
     public var text: SearchText?
     public var failure = FailureFilter()
+    public var worker: WorkerFilter?
 
     /// All tasks of a tenant.
     public init(tenant: String) {
@@ -43,6 +44,7 @@ public struct TaskFilter: Sendable, Equatable {
         if let createdAfter, created < createdAfter { return false }
         if let createdBefore, created >= createdBefore { return false }
         if !Self.equal(tenant, task.key.tenant) { return false }
+        if let worker, !worker.matches(task) { return false }
         if !failure.matches(task) { return false }
         if taskType == nil, createdBy == nil, hidden.isEmpty, agent == nil, scope == nil, team == nil, text == nil { return true }
         // Of a task that ended a while ago each look decodes it.
@@ -82,6 +84,7 @@ public struct TaskFilter: Sendable, Equatable {
             let words = "\(sql.bind(.text(text.query)))::tsquery"
             conditions.append(usesWordIndex ? "t.search @@ \(words)" : "ts_match_vq(t.search, \(words))")
         }
+        if let worker { conditions.append(worker.condition(&sql)) }
         conditions += failure.conditions(&sql)
         return conditions.joined(separator: " AND ")
     }

@@ -10,7 +10,7 @@ enum CountSQL {
     /// Rows of `status` and `total`, whatever the filter's status. Nil if no rollup serves the filter.
     static func byStatus(_ filter: TaskFilter) -> PostgresStatement? {
         let named = [filter.taskType, filter.agent, filter.createdBy].compactMap(\.self) + filter.hiddenCreators
-        guard !named.contains(""), filter.scope == nil, filter.team == nil else { return nil }
+        guard !named.contains(""), filter.scope == nil, filter.team == nil, filter.worker == nil else { return nil }
         if let text = filter.text, !text.isEmpty {
             guard named.isEmpty, filter.priority == nil, filter.createdAfter == nil, filter.createdBefore == nil,
                 text.completions.count == 1, let words = text.completions[0]

@@ -65,7 +65,7 @@ extension StoredTask.Execution {
             outputTokens: record.outputTokens.storable, costMicroUSD: record.costMicroUsd.storable,
             lateCostMicroUSD: record.lateCostMicroUsd.storable, selection: selection,
             parentID: record.lineage.ancestors.first, children: record.children,
-            descendantCostMicroUSD: record.descendantCostMicroUsd.storable)
+            descendantCostMicroUSD: record.descendantCostMicroUsd.storable, versions: PinnedVersion.all(of: record))
     }
 }
 

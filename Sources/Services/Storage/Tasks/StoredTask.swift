@@ -80,6 +80,7 @@ public struct StoredTask: Sendable, Equatable {
         /// The children that the current run has started.
         public var children: UInt32 = 0
         public var descendantCostMicroUSD: UInt64 = 0
+        public var versions: [PinnedVersion] = []
     }
 
     /// Why it failed or was cancelled.

@@ -30,7 +30,7 @@ extension TaskRow {
         t.execution_metadata ->> 'parent_id' AS parent_id,
         coalesce((t.execution_metadata ->> 'children')::bigint, 0) AS children,
         coalesce((t.execution_metadata ->> 'children_cost_micro_usd')::bigint, 0) AS children_cost_micro_usd,
-        t.execution_metadata ->> 'selection' AS selection,
+        t.execution_metadata ->> 'selection' AS selection, t.execution_metadata ->> 'versions' AS versions,
         t.error_details ->> 'reason' AS reason, t.error_details ->> 'message' AS message,
         t.error_details ->> 'subject' AS subject
         """#
@@ -96,7 +96,8 @@ extension StoredTask.Execution {
             outputTokens: try row.unsigned("output_tokens"), costMicroUSD: try row.unsigned("cost_micro_usd"),
             lateCostMicroUSD: try row.unsigned("late_cost_micro_usd"), selection: try row.json("selection"),
             parentID: try row.decode("parent_id"), children: try row.unsigned("children"),
-            descendantCostMicroUSD: try row.unsigned("children_cost_micro_usd"))
+            descendantCostMicroUSD: try row.unsigned("children_cost_micro_usd"),
+            versions: PinnedVersion.all(inJSON: try row.json("versions")))
     }
 }
 

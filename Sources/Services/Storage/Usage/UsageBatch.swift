@@ -57,7 +57,7 @@ public struct UsageBatch: Sendable {
                 return target
             }
         }
-        return [writingCalls, writing(all), writingRollups(to: targets)]
+        return [writingCalls, writing(all)] + writingVersions(of: all) + [writingRollups(to: targets)]
     }
 
     private var writingCalls: PostgresStatement {
@@ -87,6 +87,17 @@ public struct UsageBatch: Sendable {
                 used_until = greatest(known.used_until, excluded.used_until)
             WHERE known.used_until < excluded.used_until OR known.used_from > excluded.used_from
             """, [.int8(usedUntil), .int8Array(rows.map(\.key))] + texts + [.int8(usedFrom)])
+    }
+
+    /// A statement of its own, because the column exists only once workers can have versions.
+    private func writingVersions(of series: [Int64: UsageSeries]) -> [PostgresStatement] {
+        let rows = Array(series.filter { !$0.value.version.isEmpty })
+        guard !rows.isEmpty else { return [] }
+        let update = """
+            UPDATE usage_series AS known SET version = given.version FROM unnest($1, $2) AS given (series, version)
+            WHERE known.series = given.series AND known.version = ''
+            """
+        return [PostgresStatement(update, [.int8Array(rows.map(\.key)), .textArray(rows.map(\.value.version))])]
     }
 
     private func writingRollups(to targets: [Int64: [Target]]) -> PostgresStatement {

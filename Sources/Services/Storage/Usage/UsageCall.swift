@@ -13,17 +13,20 @@ public struct UsageSeries: Sendable, Hashable {
     public var status = ""
     /// Sorted, and without commas.
     public var tags: [String] = []
+    /// The version of the worker that made the call.
+    public var version = ""
 
     public init() {}
 
-    /// In the order of the table's columns.
+    /// In the order of the table's columns, without the version, whose column came later.
     var texts: [String] {
         [tenant, user, key, team, agent, model, provider, status, tags.joined(separator: ",")].map(\.storable)
     }
 
     /// Equal on all nodes, so that a write needs no lookup.
     var id: Int64 {
-        Digest.sha256(Array(texts.joined(separator: "\0").utf8)).prefix(8).reduce(0) { $0 << 8 | Int64($1) }
+        let parts = version.isEmpty ? texts : texts + [version]
+        return Digest.sha256(Array(parts.joined(separator: "\0").utf8)).prefix(8).reduce(0) { $0 << 8 | Int64($1) }
     }
 }
 

@@ -3,7 +3,7 @@ public import Telemetry
 
 /// An attribute by which calls are selected and grouped.
 public enum UsageAttribute: String, Sendable, CaseIterable {
-    case user, key, team, model, provider, agent, tag, status
+    case user, key, team, model, provider, agent, tag, status, version
 }
 
 public enum UsageGrouping: Sendable, Equatable {

@@ -119,8 +119,13 @@ enum UsageSQL {
                 ORDER BY starts_at DESC, \(newest)
                 """
         }
+        // The statement has the same columns before and after the migration that adds the version.
         return PostgresStatement(
-            "SELECT * FROM (\(page)) AS page JOIN usage_series USING (series) ORDER BY \(newest)", sql.values)
+            """
+            SELECT page.*, tenant, user_name, key_id, team, agent, model, provider, status, tags,
+                coalesce(to_jsonb(known) ->> 'version', '') AS version
+            FROM (\(page)) AS page JOIN usage_series AS known USING (series) ORDER BY \(newest)
+            """, sql.values)
     }
 
     private static func condition(_ query: UsageQuery, _ sql: inout BoundSQL) -> String {
@@ -157,6 +162,7 @@ enum UsageSQL {
         call.series.provider = try row.decode("provider")
         call.series.status = try row.decode("status")
         call.series.tags = try row.decode("tags")
+        call.series.version = try row.decode("version")
         call.amounts = try amounts(in: row)
         call.latencyMilliseconds = try row.decode("latency_ms")
         call.taskID = try row.decode("task_id")
@@ -181,7 +187,7 @@ extension UsageAttribute {
         case .user: "user_name"
         case .key: "key_id"
         case .tag: "tags"
-        case .team, .model, .provider, .agent, .status: rawValue
+        case .team, .model, .provider, .agent, .status, .version: rawValue
         }
     }
 }

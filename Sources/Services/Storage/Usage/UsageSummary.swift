@@ -18,7 +18,7 @@ enum UsageSummary: Int64, CaseIterable {
 
     private var attributes: [UsageAttribute] {
         switch self {
-        case .models: [.model, .provider, .agent, .status]
+        case .models: [.model, .provider, .agent, .status, .version]
         case .callers: [.user, .key, .team, .tag]
         case .full: UsageAttribute.allCases
         }
@@ -36,6 +36,7 @@ enum UsageSummary: Int64, CaseIterable {
             reduced.model = ""
             reduced.provider = ""
             reduced.agent = ""
+            reduced.version = ""
             reduced.status = Self.regularStatuses.contains(series.status) ? "completed" : "failed"
         case .full: break
         }

@@ -140,6 +140,7 @@ final class TestNode: Sendable {
                 context, learner: services.learner, store: history?.learning, sizes: api.sizes,
                 catalog: services.catalog),
             work, EmitRoute(work, redactor: .ofSecrets), QueueRoutes(context, presence: workers.presence),
+            DeploymentRoutes(context, presence: workers.presence), MoveRoute(work), ExportRoute(work),
             JournalRoutes(context, tasks: api.tasks, journal: reader, files: files),
             ResumeRoute(context, commands: api.commands, journal: journal),
             UsageRoutes(context, database: api.database), LimitRoutes(context),

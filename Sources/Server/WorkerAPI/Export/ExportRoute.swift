@@ -1,0 +1,81 @@
+package import APICore
+import APISupport
+import Access
+import ClusterState
+import HTTPTypes
+import Orchestration
+import Storage
+import SwiftProtobuf
+
+/// Exports what a replay of a task needs. The values are not redacted, so the caller needs a worker's rights too.
+package struct ExportRoute: RouteGroup, RequestHandler {
+    private let work: WorkRoutes
+
+    package init(_ work: WorkRoutes) { self.work = work }
+
+    package var context: APIContext { work.context }
+    package var schemas: [NamedSchema] { Schemas.exports }
+
+    package var routes: [Route] {
+        [
+            Route(
+                method: .get, path: "/api/v1/tasks/{task_id}/export", access: .needsForTask(.executeTasks),
+                traits: RouteTraits(requestClass: .waiting, isConfidential: true), operation: "export_task",
+                summary: "Export the unredacted checkpoints of a task for a local replay. Also needs queue:work.",
+                responses: [
+                    .init(200, "The export.", schema: "TaskExport"),
+                    .init(409, "The task has no worker step that can continue.", schema: "Problem"),
+                ], handler: export)
+        ]
+    }
+
+    private func export(_ call: Call) async throws(Problem) -> Answer {
+        let key = try key(call)
+        try await require(.workQueues, for: "an export has unredacted values", call)
+        let live = try await newest()
+        let document = try await work.tasks.document(key, live, isStrong: true)
+        guard let state = try await state(withCheckpointsOf: key, live), let task = state.task(key) else {
+            throw Problem(
+                .wrongState,
+                "the task is \(document.status.name), and its checkpoints are no longer kept; only a task that is "
+                    + "unfinished or can be resumed (journal.resume_days) can be exported")
+        }
+        let jobs = state.activeWorkerSteps(of: task).map { state.nextJob(forStep: $0, of: task) }
+        guard !jobs.isEmpty else { throw Problem(.wrongState, "the task has no unfinished step for a worker") }
+        for job in jobs { try requireWork(on: job, call, in: live) }
+        note(.done, "task/\(key.id)", call)
+        let export = TaskExport(task: document, jobs: jobs, state: state, tasks: work.tasks, values: work.values)
+        return .stream(type: "application/json") { write in try await export.write(to: write) }
+    }
+
+    private func requireWork(on job: JobView, _ call: Call, in state: ClusterState) throws(Problem) {
+        try work.require(job.record.queue, call.caller)
+        guard call.caller.scope != nil else { return }
+        guard let agent = state.agent(tenant: call.tenant, id: job.plan.agent),
+            call.caller.reaches(agent.record.ownership)
+        else { throw Problem(.forbidden, "the agent \(job.plan.agent) belongs to another team, or was deleted") }
+    }
+
+    /// Nil if neither the live state nor PostgreSQL has the checkpoints.
+    private func state(withCheckpointsOf key: TaskKey, _ live: ClusterState) async throws(Problem) -> ClusterState? {
+        if let record = live.task(key)?.record {
+            if record.isRestoring { throw .restoring }
+            if record.status.isTerminal, !record.isResumable { return nil }
+            if !record.hasRestore { return live }
+        }
+        guard let parts = try await work.journal.resumeParts(of: key, in: live),
+            let spec = try await archivedSpec(of: key, in: live)
+        else { return nil }
+        return try await Problem.offLoop { live.including(key, spec: spec, parts: parts) }
+    }
+
+    private func archivedSpec(of key: TaskKey, in state: ClusterState) async throws(Problem) -> TaskSpec? {
+        guard let store = work.tasks.store, let identity = ClusterIdentity(state) else { return nil }
+        do throws(StorageError) {
+            let found = try await store.evidence(on: [key.id], tenant: key.tenant, archiveOf: key.id, of: identity)
+            return found.first?.archive?.spec
+        } catch {
+            throw Problem(error)
+        }
+    }
+}
