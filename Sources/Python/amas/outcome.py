@@ -47,6 +47,8 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
 
     Returns false if another thread has already reported the outcome.
     """
+    with contextlib.suppress(Interrupted):
+        attempt.guard.hold(attempt.guard.decide_deferred())
     if attempt.suspension is None:
         _check_end(attempt, error)
     if error is not None:

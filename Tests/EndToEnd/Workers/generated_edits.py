@@ -21,6 +21,11 @@ def nodes_of(node):
     return [node, *(inner for child in node[4:] for inner in nodes_of(child))]
 
 
+def is_inserted_in_checkpoint(program):
+    nested = (node for node in nodes_of(program) if node[0] == "nested")
+    return any(inner[1] == "inserted" for node in nested for inner in nodes_of(node))
+
+
 def edited(program, edit, seed):
     choices = random.Random(seed)
     program = copy.deepcopy(program)

@@ -177,6 +177,32 @@ def test_a_change_in_a_parallel_branch(deployment, style, names):
     assert sorted(deployment.effects) == ["charge", "mail"]
 
 
+@pytest.mark.parametrize(("name", "status"), [("pay", "completed"), ("send", "failed")])
+def test_approvals_in_tasks_that_share_a_queue(deployment, name, status):
+    def agent_with(name):
+        async def agent(ctx):
+            orders = [1, 2]
+
+            async def drain(position):
+                await asyncio.sleep(0.1 * ((position + ctx.attempt) % 2))
+                order = orders.pop()
+                await ctx.astep("load", echo, order)
+                await asyncio.sleep(0.3 if (ctx.attempt, order) == (1, 2) else 0)
+                ctx.request_approval(f"{name} {order}")
+
+            await asyncio.gather(drain(0), drain(1))
+
+        return agent
+
+    run = deployment.start(agent_with("pay"))
+    deployment.deploy(agent_with(name))
+    run.approve()
+    if run.approval:
+        assert run.approval.name.startswith("pay")
+        run.approve()
+    assert (run.status, deployment.has_diverged) == (status, status == "failed")
+
+
 def test_no_branch_acts_while_another_may_still_diverge(deployment):
     def agent_with(name):
         async def shipping(ctx):

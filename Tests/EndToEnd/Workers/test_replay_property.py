@@ -13,8 +13,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
+from amas._checkpoints import divergence
 from generated_agents import AsyncAgent, ThreadedAgent, World, child_agent, generate, topics_of
-from generated_edits import EDITS, editable, edited
+from generated_edits import EDITS, editable, edited, is_inserted_in_checkpoint
 from harness import eventually, unique
 from support import TIMEOUT, awaited_approval
 
@@ -26,7 +27,7 @@ def seeds(full, small):
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 # Each is a seed, and whether its program has waits and children.
 PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:8")] + [(seed, True) for seed in seeds("0:30", "4:6")]
-EDITED_PROGRAMS = [(seed, False) for seed in seeds("0:40", "4:7")] + [(seed, True) for seed in seeds("0:15", "4:6")]
+EDITED_PROGRAMS = [(seed, False) for seed in seeds("0:40", "7:9")] + [(seed, True) for seed in seeds("0:15", "4:6")]
 CLUSTER_PROGRAMS = [(15, False)]
 if IS_FULL:
     CLUSTER_PROGRAMS = [(seed, False) for seed in range(4, 16)] + [(seed, True) for seed in (7, 8, 20)]
@@ -132,7 +133,9 @@ class EditedRun:
 
 @pytest.mark.parametrize("style", AGENTS)
 @pytest.mark.parametrize(("seed", "has_waits"), EDITED_PROGRAMS)
-def test_an_edit_between_attempts(memory, serve_in_memory, seed, has_waits, style):
+def test_an_edit_between_attempts(memory, serve_in_memory, monkeypatch, seed, has_waits, style):
+    # No generated branch sleeps for long.
+    monkeypatch.setattr(divergence, "LONG_STALL_SECONDS", divergence.STALL_SECONDS)
     old, runs = editable(generate(seed, has_waits)), {}
     memory.approves_all = not has_waits
     agent = serve_in_memory(
@@ -162,9 +165,10 @@ def test_an_edit_between_attempts(memory, serve_in_memory, seed, has_waits, styl
         if has_diverged or run.stored_before is None:
             assert (run.task.data, run.effects()) == (reference.task.data, reference.effects()), case
         else:
-            expected = finished(new).effects()
-            removed = set(reference.effects()) - set(expected)
-            assert run.effects() == sorted([*expected, *(removed & set(run.effects()))]), case
+            before, after = set(reference.effects()), set(finished(new).effects())
+            # A removed effect may have happened already, and a finished checkpoint does not run an inserted one.
+            optional = after - before if is_inserted_in_checkpoint(new) else before - after
+            assert run.effects() == sorted((after - optional) | (optional & set(run.effects()))), case
 
     reference = finished(old)
     with ThreadPoolExecutor(PARALLEL_RUNS) as pool:

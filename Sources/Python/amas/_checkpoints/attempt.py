@@ -19,7 +19,7 @@ from .._replay.tree import Branch, Call, Level
 from .._transport.lease import Lease
 from ..errors import Interrupted
 from .activity import Activity
-from .divergence import Delays, Guard
+from .divergence import Delays, Diverged, Guard
 from .dry_replay import DryReplay
 from .failures import SpreadingFailures
 from .model_calls import ModelCalls
@@ -90,6 +90,7 @@ class Attempt:
     def clearance(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
         """Yields delays until a call without a stored outcome may act. In a dry replay it never may."""
         yield from self.guard.check_call(call, may_wait, takes_message)
+        self.check(only_replays=False)
         if self.dry_replay:
             yield from self.dry_replay.stop_before(call, may_wait)
 
@@ -103,10 +104,14 @@ class Attempt:
             return None
         return branch
 
-    def check(self) -> None:
-        """Raises `Interrupted` unless the caller may go on. During a suspension, only running checkpoints may."""
+    def check(self, only_replays: bool = True) -> None:
+        """Raises `Interrupted` unless the caller may go on. During a suspension, only running checkpoints may.
+
+        Until the guard has decided on a deferred approval request, so may a caller that does nothing new.
+        """
         self.lease.check()
-        if self.suspension is not None:
+        is_tentative = self.guard.deferred and isinstance(self.suspension, dict)
+        if self.suspension is not None and not (only_replays and is_tentative):
             calls = self.branch().enclosing_calls()
             if not calls or calls[0].is_spoiled or calls[0] not in self.running:
                 self.interrupt()
@@ -116,7 +121,7 @@ class Attempt:
         if self.lease.should_release:
             self.suspend(RELEASE)
         with self.lease.lock:
-            self.check()
+            self.check(only_replays=False)
             call.branch.check_not_replaced()
             self.running.add(call)
             self.caught.note_start(call)
@@ -143,8 +148,11 @@ class Attempt:
                     self._timer.start()
 
     def stop_admitting(self, suspension: Suspension) -> bool:
-        """Returns false if there is an earlier suspension, which takes precedence."""
+        """Returns false if there is an earlier suspension, which takes precedence unless its check was deferred."""
         with self.lease.lock:
+            if isinstance(suspension, Diverged) and self.guard.deferred and isinstance(self.suspension, dict):
+                self.suspension = suspension
+                self.guard.deferred.clear()
             if self.suspension is not None:
                 return False
             failed = (branch for branch in list(self.top.branches.values()) if branch.has_error)
@@ -174,8 +182,9 @@ class Attempt:
             time.sleep(POLL_SECONDS)
 
     async def settle_async(self) -> None:
-        if self.dry_replay and self.dry_replay.has_stopped_branch:
-            with contextlib.suppress(Interrupted):
+        with contextlib.suppress(Interrupted):
+            await self.guard.hold_async(self.guard.decide_deferred())
+            if self.dry_replay and self.dry_replay.has_stopped_branch:
                 await self.guard.hold_async(self.dry_replay.stop(may_wait=True))
         while not self.is_settled():
             await asyncio.sleep(POLL_SECONDS)

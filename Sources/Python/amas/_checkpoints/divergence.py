@@ -5,15 +5,15 @@ new call waits while other branches replay, and has diverged if marks remain ahe
 """
 
 import asyncio
-import contextvars
 import logging
 import time
 from collections.abc import Callable, Generator, Iterator
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NoReturn, Protocol
 
 from .._output.log_buffer import LogBuffer
+from .._replay.current import Inside
 from .._replay.history import History
 from .._replay.marks import RUN_TRACK, Mark
 from .._replay.stored_path import Place, StoredPath, Survey, earliest
@@ -26,7 +26,7 @@ from .activity import Activity, current_runner
 # How long a new call waits for a replay that gets no further. It exceeds a call's waits for its name and its turn.
 STALL_SECONDS: float = 5
 # The same before it fails, if a branch that sleeps or works could still reach the mark.
-LONG_STALL_SECONDS: float = 30
+LONG_STALL_SECONDS: float = 20
 FIRST_POLL_SECONDS: float = 0.002
 LAST_POLL_SECONDS: float = 0.05
 # Thousands of waiting calls must not fill the event loop with their checks.
@@ -48,6 +48,10 @@ class Action:
 
     description: str
     place: Place
+    # The name that the agent has given to a call.
+    name: str = ""
+    # True for an approval request, which takes effect only with the attempt's completion.
+    ends_attempt: bool = False
 
     def describe_divergence(self, mark: Mark) -> str:
         return f"the replay has diverged: it got to {self.description} without reaching {mark.describe()}."
@@ -78,6 +82,8 @@ class Guard:
         self._attempt: GuardedAttempt = attempt
         # The waiting actions that have marks ahead of them.
         self._suspects: set[Action] = set()
+        # The approval requests that could not wait. The other branches replay until these are decided.
+        self.deferred: set[Action] = set()
         # The actions that went on although a mark was ahead. Another branch may yet reach that mark.
         self._suspicions: dict[Mark, Action] = {}
         self._has_warned: bool = False
@@ -99,13 +105,15 @@ class Guard:
                 # Any other suspension lets the running checkpoints make further calls.
                 self._attempt.suspend(divergence)
 
-    def check_new_call(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
+    def check_new_call(
+        self, call: Call, may_wait: bool, takes_message: bool = False, ends_attempt: bool = False
+    ) -> Delays:
         if self.path.is_exhausted:
             return
         notes = call.identity.notes
         site = "" if notes.is_framework or _is_in_run(call.branch) else f" at {call.identity.site}"
         place = place_of(call.branch, call.passed, notes.is_unwinding)
-        action = Action(f"the new call {call.name!r}{site}", place)
+        action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt)
         is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
         if self.is_strict or takes_message or is_in_run:
             yield from self._enforce(action, may_wait)
@@ -113,7 +121,7 @@ class Guard:
         if notes.is_framework:
             # It may be a stored run or tool under another name.
             renamed = place._replace(counts=lambda mark: place.counts(mark) and _may_be_renamed(mark, call))
-            yield from self._enforce(Action(action.description, renamed), may_wait)
+            yield from self._enforce(replace(action, place=renamed), may_wait)
         if self._suspect(action):
             call.identity = call.identity._replace(notes=notes._replace(is_stray=True))
 
@@ -125,6 +133,15 @@ class Guard:
                 yield from self._decide(action, may_wait)
             else:
                 self._suspect(action)
+
+    def decide_deferred(self) -> Delays:
+        """Every interrupted branch waits here, so that its parent does not cancel those that still replay."""
+        while actions := self.deferred.copy():
+            try:
+                for action in actions:
+                    yield from self._enforce(action, may_wait=True)
+            finally:
+                self.deferred -= actions
 
     def await_other_branches(self) -> Delays:
         """Waits until no branch replays any more, since any of them may turn out to have diverged."""
@@ -197,14 +214,19 @@ class Guard:
             mark = next(marks, None) if level.is_parallel else earliest(marks)
             if mark and len(self._suspicions) < MOST_SUSPICIONS:
                 self._suspicions.setdefault(mark, action)
-        if mark and self._attempt.activity.is_sequential:
+        if mark and not action.place.branch.path and self._attempt.activity.is_sequential:
             self.report_suspicions()
         return bool(mark)
 
     def _enforce(self, action: Action, may_wait: bool) -> Delays:
         yield from self._decide(action, may_wait)
+        if action.ends_attempt and not may_wait and (self._suspects or self.is_any_branch_replaying()):
+            self.deferred.add(action)
         if may_wait and self.is_strict:
             yield from self.await_other_branches()
+            # They may have left marks to this branch.
+            if self._has(Survey.expected, action):
+                yield from self._decide(action, may_wait)
 
     def _decide(self, action: Action, may_wait: bool) -> Delays:
         """Returns once no mark is ahead of the action, or fails the step."""
@@ -227,10 +249,13 @@ class Guard:
 
     def _decide_at_once(self, action: Action) -> None:
         """A sync call on an event loop cannot wait, so only the marks that no other branch could reach count."""
-        if not action.place.branch.level.is_parallel or self._attempt.activity.is_idle(current_runner()):
+        branch = action.place.branch
+        if not branch.level.is_parallel or self._attempt.activity.is_idle(current_runner()):
             self._fail_if(Survey.expected, action)
             self._fail_if(Survey.of_ancestors, action)
-        elif not _may_share_work(action.place.branch) and not _is_in_run(action.place.branch):
+        elif action.ends_attempt:
+            self.deferred.add(action)
+        elif not _is_in_run(branch) and not (_may_share_work(branch) and self.path.has_name(action.name)):
             self._fail_if(Survey.own, action)
 
     def _may_have_been_joined(self, action: Action, stall: "_Stall") -> bool:
@@ -336,5 +361,6 @@ async def _sleep_unobserved(seconds: float) -> None:
     """The timer is outside the agent's context, so that it does not count as the agent's own."""
     loop = asyncio.get_running_loop()
     woken = asyncio.Event()
-    loop.call_later(seconds, woken.set, context=contextvars.Context())
+    with Inside(None):
+        loop.call_later(seconds, woken.set)
     await woken.wait()

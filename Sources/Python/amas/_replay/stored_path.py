@@ -6,6 +6,7 @@ A mark is ahead if no call has reached it, and if it was stored after everything
 
 import enum
 import math
+import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
@@ -67,6 +68,9 @@ class Survey:
                 continue
             for start in track.followers or [_branch_or_ancestor(level, name)]:
                 self._assign(name, track, start)
+                if not track.followers and start.follows_other_track and start.parent:
+                    # Branches of one function have exchanged their work, so any of them may need these marks.
+                    self._assign(name, track, start.parent.follower)
 
     def own(self, place: Place) -> Iterator[Mark]:
         """The marks ahead on the tracks that the branch itself follows."""
@@ -142,6 +146,11 @@ class StoredPath:
         self._reopened = {call for call in self._reopened if not call.level and not call.has_returned}
         return bool(self._reopened)
 
+    def has_name(self, name: str) -> bool:
+        """Whether a stored call has this name, with any key and in any block."""
+        pattern = re.compile(rf"(^|:){re.escape(name)}(\[|$)")
+        return any(mark.identity and pattern.search(mark.identity.base) for mark in self.marks())
+
     def has_tracks(self, level: Level) -> bool:
         return bool(self._tracks.get(level.prefix))
 
@@ -168,6 +177,7 @@ class StoredPath:
             self._reopened.add(call)
         if track := self._tracks[mark.prefix].get(mark.track):
             track.followers.add(call.branch.follower)
+        call.branch.follower.follows_other_track |= bool(call.branch.path) and mark.track != call.branch.follower.track
         if not mark.identity:
             # The slashes in the call's own name were taken for nesting.
             for start in starts_of(call.name.removeprefix(call.identity.prefix), "/"):

@@ -161,6 +161,7 @@ class Branch:
         # The same, with its running descendants.
         self.passed_below: float = 0
         self.has_passed_call: bool = False
+        self.follows_other_track: bool = False
         # True if its latest call ran although the replay had diverged.
         self.has_strayed: bool = False
         # True if it was started while an exception was being handled.

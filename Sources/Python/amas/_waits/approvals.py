@@ -64,7 +64,7 @@ def _clearance(attempt: Attempt, call: Call, details: Mapping[str, object]) -> D
     may_wait = not is_on_event_loop()
     earlier = attempt.history.open_requests.get(call.name)
     if not earlier:
-        yield from attempt.guard.check_new_call(call, may_wait)
+        yield from attempt.guard.check_new_call(call, may_wait, ends_attempt=True)
     if attempt.dry_replay:
         if earlier and earlier["details"] != details:
             attempt.dry_replay.remark(f"The approval {call.name!r} has other details, and will be requested again.")

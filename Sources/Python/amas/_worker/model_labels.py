@@ -33,7 +33,7 @@ def labels() -> dict[str, str]:
     if not context or not attempt.lease.job.get("replay_model_calls") or branch.is_shared:
         return {}
     # A suspension waits for the running calls, so no further one may start.
-    attempt.check()
+    attempt.check(only_replays=False)
     call = branch.level.call
     if call and not is_on_event_loop():
         # Otherwise a replay could give the checkpoint's name to a parallel call. An async one has reserved it.
