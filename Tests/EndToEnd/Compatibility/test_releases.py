@@ -147,16 +147,20 @@ def test_a_worker_resumes_without_repeating_its_steps(node, expected):
 
 
 @releases_with_digests
-def test_this_package_continues_the_waiting_tasks_of_the_released_one(node, expected):
+def test_this_package_continues_the_waiting_tasks_of_the_released_one(node, expected, origin, monkeypatch):
+    # Of each release's two nodes, one gets a worker with a version.
+    monkeypatch.setenv("AMAS_VERSION", "1" if origin.endswith("backup") else "")
     for stored in expected["features"]:
         waiting.check_continuation(node, stored["waiting"])
 
 
 @releases_with_digests
-def test_the_released_package_runs_new_tasks(node, recording, tmp_path):
+@pytest.mark.parametrize("started_by", ["itself", "this package"])
+def test_the_released_package_runs_new_tasks(node, recording, tmp_path, started_by):
+    started = [] if started_by == "itself" else [json.dumps(waiting.start_tasks(node, "both_packages"))]
     extract_package(recording.name, tmp_path)
     environment = {"PYTHONPATH": f"{tmp_path}:{PROJECT / 'Tests/Support'}", "PATH": os.environ["PATH"]}
-    imported = execute(sys.executable, "-B", waiting.__file__, str(node.port), env=environment)
+    imported = execute(sys.executable, "-B", waiting.__file__, str(node.port), *started, env=environment)
     assert Path(imported.strip()) == tmp_path / "amas/__init__.py"
 
 

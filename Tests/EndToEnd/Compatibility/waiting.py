@@ -1,12 +1,14 @@
 """An agent with one of each kind of checkpoint, whose tasks wait in the recorded releases.
 
 The recordings have digests of the names and arguments of these functions, so a change here needs a new agent.
-As a program, it starts and finishes such tasks with the package in PYTHONPATH. usage: waiting.py PORT
+As a program, it starts and finishes such tasks with the package in PYTHONPATH. Given what `start_tasks` has
+returned elsewhere, it only finishes those. usage: waiting.py PORT [JSON]
 """
 
 import dataclasses
 import datetime
 import decimal
+import json
 import sys
 import threading
 import uuid
@@ -173,5 +175,5 @@ class RunningNode(Endpoint):
 
 if __name__ == "__main__":
     running = RunningNode(int(sys.argv[1]))
-    check_continuation(running, start_tasks(running, "released_package"))
+    check_continuation(running, json.loads(sys.argv[2]) if sys.argv[2:] else start_tasks(running, "released_package"))
     print(amas.__file__)

@@ -108,10 +108,12 @@ def spawn(cluster: Cluster) -> Iterator[Callable[..., subprocess.Popen]]:
     """Starts a worker process, and kills it after the test."""
     with contextlib.ExitStack() as stack:
 
-        def start(script: Path, *arguments: str, url: str = "", token: str = "", **options: object) -> subprocess.Popen:
+        def start(
+            script: Path, *arguments: str, url: str = "", token: str = "", version: str = "", **options: object
+        ) -> subprocess.Popen:
             command = [*([sys.executable, "-B"] if script.suffix == ".py" else []), script, *arguments]
             environment = {**os.environ, "AMAS_URL": url or cluster.url, "AMAS_TOKEN": token or cluster.key}
-            process = subprocess.Popen(command, env=environment, text=True, **options)
+            process = subprocess.Popen(command, env=environment | {"AMAS_VERSION": version}, text=True, **options)
             stack.callback(process.wait)
             stack.callback(process.kill)
             return process
