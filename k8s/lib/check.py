@@ -35,6 +35,11 @@ PLANTED_FAULTS = [
     ("dangling-ingress", "Service/amas", "spec.ports.0.name", "web"),
     ("dangling-servicemonitor", "ServiceMonitor/amas", "spec.endpoints.0.port", "metrics"),
 ]
+WORKER_FAULTS = [
+    ("amas-worker-version", "Deployment/billing-v1", f"{CONTAINER}.image", "billing:v2"),
+    ("amas-worker-url", "Deployment/billing-v1", f"{CONTAINER}.env.0.value", "http://amas"),
+    ("mismatching-selector", "Deployment/billing-v1", "spec.selector.matchLabels", {"app.kubernetes.io/name": "billing"}),
+]
 
 
 def prometheus_rule():
@@ -83,20 +88,29 @@ def check_stores(rendered):
     print("✓ the components redis and neo4j connect voters and gateways to their store")
 
 
+def example_workers(namespace):
+    objects = list(yaml.safe_load_all((FOLDER / "examples/workers.yaml").read_text()))
+    for each in objects:
+        each["metadata"]["namespace"] = namespace
+    return objects
+
+
 def main():
     if "--write" in sys.argv:
         RULES_FILE.write_text(prometheus_rule())
     if RULES_FILE.read_text() != prometheus_rule():
         sys.exit("error: the rules of observability/prometheus have changed; run: k8s/check --write")
     rendered = variants()
+    rendered["prod with workers"] = rendered["prod"] + example_workers("amas")
     for name, objects in rendered.items():
         if found := list(problems(objects)):
             sys.exit("\n  ".join([f"error: {name}:"] + found))
         rules = {rule for _, rule, _ in verdicts(objects)}
         print(f"✓ {name}: {len(objects)} objects pass {len(rules)} rules; {len(built_in(objects))} pass schema validation")
-    if missed := [fault[0] for fault in PLANTED_FAULTS if not is_found(rendered["prod"], *fault)]:
+    faults = [("prod", each) for each in PLANTED_FAULTS] + [("prod with workers", each) for each in WORKER_FAULTS]
+    if missed := [fault[0] for variant, fault in faults if not is_found(rendered[variant], *fault)]:
         sys.exit(f"error: these rules miss their injected fault: {', '.join(missed)}")
-    print(f"✓ {len(PLANTED_FAULTS)} injected faults are detected")
+    print(f"✓ {len(faults)} injected faults are detected")
     check_stores(rendered)
     check_backup_alert(rendered["prod"])
 

@@ -7,13 +7,14 @@ node affinity, and a store that says why it has one replica is spared the rules 
 """
 
 import re
+from urllib.parse import urlsplit
 
 from manifests import at, container_port, named, of_kind, selects
 
 # Anything else needs rules first. That there are no roles settles all rules about RBAC.
 KINDS = {
     "v1": {"Namespace", "ServiceAccount", "ConfigMap", "Service", "PersistentVolumeClaim"},
-    "apps/v1": {"StatefulSet"},
+    "apps/v1": {"StatefulSet", "Deployment"},
     "batch/v1": {"CronJob"},
     "policy/v1": {"PodDisruptionBudget"},
     "autoscaling/v2": {"HorizontalPodAutoscaler"},
@@ -28,6 +29,8 @@ SECRET_TEXT = re.compile(r"PRIVATE KEY-----|://[^/\s:]+:[^/\s@]+@|password=")
 LABEL_VALUE = re.compile(r"([A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?)?")
 # From SIGTERM to the end at most, with the settings of amas.yaml: Departure.longest and Enrolment.longestLeave.
 DRAIN_SECONDS = 60
+# The same for a Python worker: its default grace period, its last claim, and the release of its steps.
+WORKER_DRAIN_SECONDS = 40
 
 
 def template(workload):
@@ -35,7 +38,7 @@ def template(workload):
 
 
 def pods(objects, selector):
-    templates = map(template, of_kind(objects, "StatefulSet", "CronJob"))
+    templates = map(template, of_kind(objects, "StatefulSet", "Deployment", "CronJob"))
     return [pod for pod in templates if selects(selector, at(pod, "metadata.labels"))]
 
 
@@ -91,7 +94,7 @@ def probes(this):
     yield "pod-probes-identical", actions["readiness"] != actions["liveness"]
 
 
-def workload(this, objects):
+def workload(this, objects, ways=("ingress", "egress")):
     pod, labels = template(this)["spec"], at(template(this), "metadata.labels")
     instance = at(this, "metadata.labels", {}).get("app.kubernetes.io/instance")
     yield "metadataAndInstanceMismatched", instance == at(this, "metadata.name")
@@ -105,7 +108,7 @@ def workload(this, objects):
     yield "dnsconfig-options", {"name": "ndots", "value": "2"} in at(pod, "dnsConfig.options", [])
     yield "no-node-affinity", pod.get("nodeSelector") or at(pod, "affinity.nodeAffinity")
     policies = [each["spec"] for each in of_kind(objects, "NetworkPolicy") if selects(each["spec"]["podSelector"], labels)]
-    yield "pod-networkpolicy", all(any(each.get(way) for each in policies) for way in ("ingress", "egress"))
+    yield "pod-networkpolicy", all(any(each.get(way) for each in policies) for way in ways)
     for each in pod["containers"] + pod.get("initContainers", []):
         yield from container(each, pod, objects)
 
@@ -143,6 +146,19 @@ def replicated(this, pod, labels, objects):
         first = at(this, "spec.ordinals.start", 0)
         ids = range(first, first + at(scaler, "spec.maxReplicas", replicas))
         yield "amas-certificate-names-all", at(certificate, "spec.uris") == [f"amas://amas/node/{each}" for each in ids]
+
+
+def worker_deployment(this, objects):
+    """A worker listens on no port, so it has neither probes nor an ingress rule."""
+    yield from workload(this, objects, ways=("egress",))
+    pod, labels = template(this)["spec"], at(template(this), "metadata.labels")
+    variables = {each["name"]: each.get("value") for each in at(pod, "containers.0.env", [])}
+    yield "mismatching-selector", pods(objects, at(this, "spec.selector")) == [template(this)]
+    tag = at(pod, "containers.0.image").rpartition(":")[2]
+    yield "amas-worker-version", variables.get("AMAS_VERSION") == tag == labels.get("app.kubernetes.io/version")
+    url = urlsplit(variables.get("AMAS_URL", ""))
+    yield "amas-worker-url", has_port(named(objects, "Service", url.hostname), url.port or 80)
+    yield "amas-drain-within-grace", pod.get("terminationGracePeriodSeconds", 30) > WORKER_DRAIN_SECONDS
 
 
 def cron_job(this, objects):
@@ -204,7 +220,7 @@ def config_map(this, _):
 BY_KIND = {
     "StatefulSet": stateful_set, "CronJob": cron_job, "Service": service, "Ingress": ingress, "PodDisruptionBudget": budget,
     "HorizontalPodAutoscaler": autoscaler, "NetworkPolicy": network_policy, "ServiceMonitor": service_monitor,
-    "ConfigMap": config_map,
+    "ConfigMap": config_map, "Deployment": worker_deployment,
 }
 
 

@@ -16,11 +16,14 @@ def submit(request: Request, task_type: str, wait_seconds: int) -> Any:
 
 def run_worker_step(request: Request) -> None:
     request("/api/v1/agents", {"name": "outside", "queue": "observed"})
-    submit(request, "outside", wait_seconds=0)
-    claim = {"queues": ["observed"], "worker": "check", "lease_seconds": 600}
+    task = submit(request, "outside", wait_seconds=0)
+    request(f"/api/v1/tasks/{task['task_id']}/move", {"version": "v1", "force": True})
+    request("/api/v1/queues/observed/deployment", {"version": "v1", "force": True}, method="PUT")
+    claim = {"queues": ["observed"], "worker": "check", "lease_seconds": 600, "version": "v1"}
     lease = json.loads(request("/api/v1/work/claim", claim, {"Prefer": "wait=30"}))["jobs"][0]["lease"]
     request("/api/v1/work/checkpoint", {"lease": lease, "name": "first", "value": 1})
-    request("/api/v1/work/complete", {"lease": lease, "result": 1})
+    line = {"number": 1, "at": 0, "level": "WARNING", "logger": "check", "message": "diverged", "divergence": True}
+    request("/api/v1/work/complete", {"lease": lease, "result": 1, "lines": [line]})
 
 
 def call_mcp_tool(request: Request, url: str, authorization: dict[str, str], simulator_url: str) -> None:

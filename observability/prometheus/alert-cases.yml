@@ -78,6 +78,16 @@ AmasQueueWithoutWorker:
   amas_queue_steps{queue="idle", state="waiting"}: "0+0"
   amas_queue_workers{queue="idle"}: "0+0"
   amas_queue_workers{queue="other"}: "2+0"
+AmasVersionWithoutWorker:
+  amas_queue_version_steps{queue="billing", version="v1", state="waiting"}: "3+0"
+  amas_queue_version_workers{queue="billing", version="v1"}: ["1 0 0 0 1+0", "0+0"]
+  amas_queue_version_workers{queue="billing", version="v2"}: "2+0"
+  amas_queue_version_steps{queue="billing", version="v0", state="queued"}: "0+0"
+  amas_queue_version_workers{queue="billing", version="v0"}: "0+0"
+  amas_queue_version_steps{queue="billing", state="waiting"}: "3+0"
+  amas_queue_version_workers{queue="billing"}: "0+0"
+AmasReplayDiverged:
+  amas_replay_divergences_total{queue="billing", outcome="failed"}: ["0+0", "_ _ 1+0"]
 AmasPredictionModelsUnhealthy:
   amas_model_health{health="healthy"}: ["1 0 0 0 1+0", "0+0"]
   amas_model_health{health="worse_than_base_rate"}: ["0 1 1 1 0+0", "1+0"]

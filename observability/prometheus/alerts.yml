@@ -239,6 +239,31 @@ groups:
           summary: "{{ $value }} steps wait in the queue {{ $labels.queue }}, which has no worker."
           runbook: observability/runbooks.md#amasqueuewithoutworker
           dashboard: /d/amas-tasks
+      - alert: AmasVersionWithoutWorker
+        # Suspended steps count too, so that the alert fires before they wake up.
+        expr: |
+          sum by (job, queue, version) (
+            max by (job, queue, version, state) (amas_queue_version_steps{version!="", state=~"queued|waiting"})
+          ) > 0
+          and max by (job, queue, version) (amas_queue_version_workers) == 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} steps of the queue {{ $labels.queue }} need version {{ $labels.version }}, which has no worker."
+          runbook: observability/runbooks.md#amasversionwithoutworker
+          dashboard: /d/amas-tasks
+      - alert: AmasReplayDiverged
+        # A queue's series begins with its first divergence, which increase() does not count.
+        expr: |
+          sum by (job, queue, outcome) (
+            increase(amas_replay_divergences_total[15m]) > 0
+            or (amas_replay_divergences_total unless last_over_time(amas_replay_divergences_total[1h] offset 15m))
+          ) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Replays in the queue {{ $labels.queue }} have left their stored path, and {{ $labels.outcome }}."
+          runbook: observability/runbooks.md#amasreplaydiverged
+          dashboard: /d/amas-tasks
       - alert: AmasPredictionModelsUnhealthy
         expr: max by (job, health) (amas_model_health{health=~"damaged|worse_than_base_rate"}) > 0
         for: 10m
