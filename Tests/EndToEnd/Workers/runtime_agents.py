@@ -22,7 +22,7 @@ from amas.testing import Environment
 
 PREFIX, MODE = sys.argv[1:]
 UTC = datetime.timezone(datetime.timedelta())
-worker = amas.Worker(PREFIX, idle_seconds=0, lease_seconds=10)
+worker = amas.Worker(PREFIX, version="1", idle_seconds=0, lease_seconds=10)
 
 
 class Currency(enum.Enum):
@@ -64,7 +64,8 @@ def parent(ctx):
 
     # The event loop runs from here on, which sync agents must not mistake for their own.
     (finished,) = ctx.join([ctx.spawn(f"{PREFIX}_child")])
-    assert ctx.step("invoices", load_invoices) == [INVOICE]
+    with ctx.branch("books"):
+        assert ctx.step(amas.Checkpoint("invoices", key=2030), load_invoices) == [INVOICE]
     with ThreadPoolExecutor(3) as pool:
         keys = list(pool.map(read_key, range(3)))
     assert ctx.step("first keys", list, keys) == keys

@@ -8,6 +8,7 @@ import sys
 import uuid
 from pathlib import Path
 
+import amas
 import pytest
 import uvloop
 from amas.testing import Environment
@@ -154,6 +155,7 @@ def test_equal_calls_of_unobserved_tasks_fail(run_in_memory):
     assert task.claims == 1
 
 
-def test_distinct_calls_of_unobserved_tasks_keep_their_values(run_in_memory):
-    task = run_in_memory(lambda ctx: open_tickets(ctx, asyncio.Task, "ticket {}".format))
+@pytest.mark.parametrize("name", ["ticket {}".format, lambda number: amas.Checkpoint("ticket", key=number)])
+def test_distinct_calls_of_unobserved_tasks_keep_their_values(run_in_memory, name):
+    task = run_in_memory(lambda ctx: open_tickets(ctx, asyncio.Task, name))
     assert (task.error, task.data) == (None, True)

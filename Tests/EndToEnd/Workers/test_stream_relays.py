@@ -10,6 +10,7 @@ from multiprocessing.pool import ThreadPool
 from types import SimpleNamespace
 from unittest.mock import Mock, patch
 
+import amas
 import anyio
 import pytest
 from amas.testing import Environment
@@ -425,6 +426,13 @@ def test_parallel_checkpoints_that_stream_their_own_text_cause_no_warning(caplog
     with Environment(agent, interrupt=True) as env:
         assert env.submit("agent").emitted == [1] * 10 + [4] * 10
     assert warnings_of(caplog) == []
+
+
+def test_a_checkpoint_with_a_key_that_fills_a_list_causes_a_warning(caplog):
+    with Environment() as env:
+        env.add(lambda ctx: ctx.step(amas.Checkpoint("reply", key=1), list.append, [], "text"), "agent")
+        assert env.submit("agent").error is None
+    assert "shares with other code has grown" in caplog.text
 
 
 def test_a_returned_collection_and_a_mock_cause_no_warning(caplog):

@@ -156,7 +156,7 @@ class Steps:
                     self._attempt.stream.kept.distrust(call)
 
     def _execute(self, call: Call, function: Callable[[], object]) -> Outcome:
-        self._admit(call)
+        self._admit(call, function)
         try:
             self.store.prepare(call)
             if self._attempt.guard.is_strict and call.branch.fork and not is_on_event_loop():
@@ -209,7 +209,7 @@ class Steps:
 
     async def _supervise(self, call: Call, function: Callable[[], object]) -> Outcome:
         """The function has a task of its own, so that a suspension that cancels the caller does not cancel it."""
-        self._admit(call)
+        self._admit(call, function)
         # `create_task` would make it a branch.
         task = asyncio.Task(self._execute_async(call, function))
         self._attempt.activity.add_task(task)
@@ -262,8 +262,8 @@ class Steps:
         self.store.prepare(call)
         self.store.reserve(call)
 
-    def _admit(self, call: Call) -> None:
-        self._attempt.observer.note_function_start(call)
+    def _admit(self, call: Call, function: Callable[[], object]) -> None:
+        self._attempt.observer.note_function_start(call, function)
         self._attempt.admit(call)
         level = call.branch.level
         call.started_seconds = self._attempt.lease.elapsed()

@@ -1,5 +1,7 @@
 """The events of an attempt from which `amas.testing` finds data that a replay would lack."""
 
+from collections.abc import Callable
+
 from .._replay.tree import Branch, Call, Level
 from .sender import Outbox
 
@@ -7,8 +9,8 @@ from .sender import Outbox
 class Observer:
     """Ignores all events. A production worker has no other observer."""
 
-    def note_function_start(self, call: Call) -> None:
-        """A checkpoint's function is about to run."""
+    def note_function_start(self, call: Call, function: Callable[[], object]) -> None:
+        """A checkpoint's function is about to run. `function` is bound to its arguments."""
 
     def note_function_end(self, call: Call, value: object) -> None:
         """A checkpoint's function has ended, and its outcome is not yet stored."""

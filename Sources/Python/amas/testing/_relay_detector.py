@@ -2,7 +2,7 @@
 
 import weakref
 from collections import defaultdict
-from collections.abc import Sized
+from collections.abc import Callable, Sized
 
 from .._checkpoints.attempt import Attempt
 from .._digests.fingerprint import fingerprint
@@ -30,9 +30,10 @@ class RelayDetector(Observer):
         # The branches whose current part a replay is already expected to emit.
         self._recorded: set[Branch] = set()
 
-    def note_function_start(self, call: Call) -> None:
-        if call.arguments:
-            variables = fingerprint(call.function, *call.arguments, self._attempt.prefixes).variables
+    def note_function_start(self, call: Call, function: Callable[[], object]) -> None:
+        # A call with a key has not read its arguments.
+        if call.arguments or call.options.key is not None:
+            variables = fingerprint(function, (), {}, self._attempt.prefixes).variables
             self._collections[call] = [(each, len(each)) for each in collections_in(variables, self._attempt.package)]
 
     def note_function_end(self, call: Call, value: object) -> None:
