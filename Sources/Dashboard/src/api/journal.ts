@@ -69,7 +69,7 @@ function merged(journal: Journal, more: Journal): Journal {
 async function readJournal(task: Task): Promise<Journal> {
   const start = await readPages(task.task_id, {});
   if (!start.unreadCursor) return start;
-  const outline = await readPages(task.task_id, { kind: "attempt,approval,resume,gap" });
+  const outline = await readPages(task.task_id, { kind: "attempt,approval,resume,move,gap" });
   const lastActivity = outline.entries.at(-1)?.status === "awaited" ? outline.entries.at(-1)?.started_at : undefined;
   const end = await readPages(task.task_id, { since: shortlyBefore(task.completed_at ?? lastActivity ?? start.now) });
   return merged(merged(start, outline), end);

@@ -301,6 +301,7 @@ export interface Schemas {
     }>;
     "checkpoints": Array<{
       "call": string | null;
+      "discarded"?: boolean;
       "error"?: Record<string, unknown>;
       "name": string;
       "pending"?: boolean;
@@ -310,6 +311,12 @@ export interface Schemas {
     }>;
     "more_parts"?: boolean;
     "next_cursor": string | null;
+    "open_approval"?: {
+      "details": Record<string, unknown>;
+      "name": string;
+      "sequence": number;
+      "subject": string;
+    } | null;
     "parts"?: Array<{
       "name": string;
       "note": string;
@@ -817,6 +824,8 @@ export interface Schemas {
     "deadline": string | null;
     "deferred": boolean;
     "description": string;
+    "dry_replay": boolean;
+    "features": Array<string>;
     "has_checkpoints": boolean;
     "idempotency_key": string;
     "inputs": Record<string, unknown>;
@@ -834,6 +843,7 @@ export interface Schemas {
     "task_type": string;
     "title": string;
     "traceparent": string | null;
+    "version": string | null;
   };
   "Jobs": {
     "jobs": Array<Schemas["Job"]>;
@@ -861,10 +871,13 @@ export interface Schemas {
     "duration_seconds": number | null;
     "ended_at": string | null;
     "error": string | null;
+    "forced"?: boolean;
+    "from_version"?: string | null;
     "id": string;
-    "kind": "attempt" | "checkpoint" | "approval" | "log" | "resume" | "gap" | "wait" | "child" | "message" | "model_call" | "tool_call" | "stream";
+    "kind": "attempt" | "checkpoint" | "approval" | "log" | "resume" | "gap" | "wait" | "child" | "message" | "model_call" | "tool_call" | "stream" | "move";
     "level"?: string | null;
     "message"?: string;
+    "moved_by"?: string;
     "name": string | null;
     "node"?: string | null;
     "prompt"?: Array<string>;
@@ -901,6 +914,7 @@ export interface Schemas {
     "value"?: unknown;
     "value_bytes"?: number;
     "value_preview"?: string;
+    "version"?: string | null;
     "worker"?: string | null;
   };
   "JournalMessage": {
@@ -1380,6 +1394,11 @@ export interface Schemas {
   };
   "Queue": {
     "agents": Array<string>;
+    "canary": {
+      "percent": number;
+      "version": string;
+    } | null;
+    "current_version": string | null;
     "delayed": number;
     "max_per_minute": number;
     "name": string;
@@ -1391,10 +1410,37 @@ export interface Schemas {
   "QueueChange": {
     "max_per_minute": number;
   };
+  "QueueDeployment": {
+    "force"?: boolean;
+    "percent"?: number;
+    "version": string;
+  };
   "QueueList": {
     "next_cursor": string | null;
     "queues": Array<Schemas["Queue"]>;
     "total": number;
+  };
+  "QueueRollback": {
+    "force"?: boolean;
+  };
+  "QueueVersion": {
+    "can_stop": boolean;
+    "percent": number | null;
+    "queued": number;
+    "running": number;
+    "version": string | null;
+    "waiting": number;
+    "workers": number;
+  };
+  "QueueVersions": {
+    "canary": {
+      "percent": number;
+      "version": string;
+    } | null;
+    "current": string | null;
+    "previous": string | null;
+    "queue": string;
+    "versions": Array<Schemas["QueueVersion"]>;
   };
   "Reason": {
     "reason"?: string;
@@ -1463,6 +1509,7 @@ export interface Schemas {
   "Resumption": {
     "from"?: string;
     "step"?: string;
+    "version"?: string;
   };
   "Role": {
     "permissions": Array<string>;
@@ -1774,6 +1821,7 @@ export interface Schemas {
         "input": number;
         "output": number;
       };
+      "version": string | null;
     };
     "output"?: string | null;
     "parameters": Record<string, unknown>;
@@ -1795,6 +1843,107 @@ export interface Schemas {
     "title": string;
     "updated_at": string;
     "waiting"?: Schemas["Waiting"] | null;
+  };
+  "TaskExport": {
+    "error_details": {
+      "message": string | null;
+      "reason": string;
+      "subject": string | null;
+    } | null;
+    "format": "amas-task-export 1";
+    "status": string;
+    "steps": Array<{
+      "approvals": Record<string, {
+        "approved_by": string;
+        "details": Record<string, unknown>;
+        "reason": string;
+        "sequence"?: number;
+        "subject": string;
+      }>;
+      "checkpoints": Array<{
+        "call": string | null;
+        "discarded"?: boolean;
+        "error"?: Record<string, unknown>;
+        "name": string;
+        "pending"?: boolean;
+        "sequence": number;
+        "value"?: unknown;
+        "value_bytes"?: number;
+      }>;
+      "job": {
+        "agent": string;
+        "approvals": Record<string, {
+          "approved_by": string;
+          "details": Record<string, unknown>;
+          "reason": string;
+          "sequence"?: number;
+          "subject": string;
+        }>;
+        "attempt": number;
+        "budget_left_usd": number | null;
+        "cancel_grace_seconds": number;
+        "cancelling": boolean;
+        "checkpoints": Record<string, unknown>;
+        "created_by": string;
+        "deadline": string | null;
+        "deferred": boolean;
+        "description": string;
+        "dry_replay": boolean;
+        "features": Array<string>;
+        "has_checkpoints": boolean;
+        "idempotency_key": string;
+        "inputs": Record<string, unknown>;
+        "lease_seconds": number;
+        "model": string;
+        "parameters": Record<string, unknown>;
+        "parent_id": string | null;
+        "prompt": string;
+        "queue": string;
+        "replay_model_calls": boolean;
+        "step": string;
+        "target": string | null;
+        "task_id": string;
+        "task_type": string;
+        "title": string;
+        "traceparent": string | null;
+        "version": string | null;
+      };
+      "messages": Array<{
+        "sent_by": string;
+        "topic": string;
+        "value": unknown;
+      }>;
+      "model_responses": Array<{
+        "body": string;
+        "branch": string;
+        "checkpoint": string;
+        "content_type": string;
+        "model": string;
+        "name": string;
+        "provider": string;
+        "sequence": number;
+        "superseded": boolean;
+      }>;
+      "open_approval": {
+        "details": Record<string, unknown>;
+        "name": string;
+        "sequence": number;
+        "subject": string;
+      } | null;
+      "parts": Array<{
+        "name": string;
+        "note": string;
+      }>;
+      "rejections": Record<string, {
+        "details": Record<string, unknown>;
+        "reason": string;
+        "rejected_by": string;
+        "sequence": number;
+        "subject": string;
+        "timed_out": boolean;
+      }>;
+    }>;
+    "task_id": string;
   };
   "TaskFigures": {
     "bucket": "minute" | "hour" | "day" | "week";
@@ -1824,6 +1973,23 @@ export interface Schemas {
     "status_counts"?: Record<string, number>;
     "tasks": Array<Schemas["Task"]>;
     "total": number;
+  };
+  "TaskMove": {
+    "dry_run"?: boolean;
+    "force"?: boolean;
+    "step"?: string;
+    "version": string;
+  };
+  "TaskMoveReport": {
+    "moved": boolean;
+    "steps": Array<{
+      "from_version": string | null;
+      "message": string | null;
+      "outcome": "matches" | "diverged" | "failed" | "skipped";
+      "step": string;
+    }>;
+    "task_id": string;
+    "version": string;
   };
   "Team": {
     "members": Array<string>;
@@ -1892,6 +2058,7 @@ export interface Schemas {
     "task_id": string | null;
     "team": string | null;
     "user": string;
+    "version": string | null;
   };
   "UsageCallList": {
     "calls": Array<Schemas["UsageCall"]>;
@@ -1917,6 +2084,7 @@ export interface Schemas {
     "tag"?: string | null;
     "team"?: string | null;
     "user"?: string | null;
+    "version"?: string | null;
   };
   "UsageLimits": {
     "daily_usd": number | null;
@@ -1941,7 +2109,7 @@ export interface Schemas {
     "total": number;
   };
   "UsageReport": {
-    "group_by": "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "minute" | "hour" | "day";
+    "group_by": "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "version" | "minute" | "hour" | "day";
     "groups": Array<Schemas["UsageGroup"]>;
     "totals": Schemas["UsageGroup"];
   };
@@ -2005,13 +2173,15 @@ export interface Schemas {
   };
   "WorkClaim": {
     "agents"?: Array<string>;
+    "features"?: Array<string>;
     "lease_seconds"?: number;
     "max"?: number;
     "protocol"?: number;
     "queues": Array<string>;
+    "version"?: string;
     "worker": string;
   };
-  "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown | unknown;
+  "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown | unknown | unknown;
   "WorkCursor": {
     "cursor"?: string;
     "lease": string;
@@ -2044,6 +2214,7 @@ export interface Schemas {
     "lines": Array<{
       "at": number;
       "checkpoint"?: string;
+      "divergence"?: boolean;
       "dropped"?: number;
       "level"?: string;
       "logger"?: string;
@@ -2093,6 +2264,7 @@ export interface Schemas {
       "step": string;
       "task_id": string;
     }>;
+    "version": string | null;
   };
   "WorkerList": {
     "next_cursor": string | null;
@@ -2157,6 +2329,15 @@ export interface Operations {
       };
     };
     "response": null;
+  };
+  "DELETE /api/v1/queues/{queue}/deployment": {
+    "options": {
+      "path": {
+        "queue": string | number;
+      };
+      "idempotencyKey"?: string;
+    };
+    "response": Schemas["QueueVersions"];
   };
   "DELETE /api/v1/rules/{rule_id}": {
     "options": {
@@ -2425,6 +2606,8 @@ export interface Operations {
         "created_by"?: string;
         "team"?: string;
         "agent"?: string;
+        "queue"?: string;
+        "version"?: string;
         "priority"?: number;
         "created_after"?: string;
         "created_before"?: string;
@@ -2557,6 +2740,14 @@ export interface Operations {
     };
     "response": Schemas["QueueList"];
   };
+  "GET /api/v1/queues/{queue}/versions": {
+    "options": {
+      "path": {
+        "queue": string | number;
+      };
+    };
+    "response": Schemas["QueueVersions"];
+  };
   "GET /api/v1/ready": {
     "options": Record<string, unknown>;
     "response": Schemas["Status"];
@@ -2647,6 +2838,8 @@ export interface Operations {
         "created_by"?: string;
         "team"?: string;
         "agent"?: string;
+        "queue"?: string;
+        "version"?: string;
         "priority"?: number;
         "created_after"?: string;
         "created_before"?: string;
@@ -2741,6 +2934,14 @@ export interface Operations {
       };
     };
     "response": Schemas["ExecutionList"];
+  };
+  "GET /api/v1/tasks/{task_id}/export": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": Schemas["TaskExport"];
   };
   "GET /api/v1/tasks/{task_id}/feedback": {
     "options": {
@@ -2853,7 +3054,7 @@ export interface Operations {
   "GET /api/v1/usage": {
     "options": {
       "query"?: {
-        "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "minute" | "hour" | "day";
+        "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "version" | "minute" | "hour" | "day";
         "from"?: string;
         "to"?: string;
         "user"?: string;
@@ -2864,6 +3065,7 @@ export interface Operations {
         "agent"?: string;
         "tag"?: string;
         "status"?: string;
+        "version"?: string;
       };
     };
     "response": Schemas["UsageReport"];
@@ -2881,6 +3083,7 @@ export interface Operations {
         "agent"?: string;
         "tag"?: string;
         "status"?: string;
+        "version"?: string;
         "task_id"?: string;
         "limit"?: number;
         "cursor"?: string;
@@ -2901,6 +3104,7 @@ export interface Operations {
         "agent"?: string;
         "tag"?: string;
         "status"?: string;
+        "version"?: string;
         "task_id"?: string;
       };
     };
@@ -2909,7 +3113,7 @@ export interface Operations {
   "GET /api/v1/usage/export": {
     "options": {
       "query"?: {
-        "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "minute" | "hour" | "day";
+        "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "version" | "minute" | "hour" | "day";
         "from"?: string;
         "to"?: string;
         "user"?: string;
@@ -2920,6 +3124,7 @@ export interface Operations {
         "agent"?: string;
         "tag"?: string;
         "status"?: string;
+        "version"?: string;
       };
     };
     "response": null;
@@ -3394,6 +3599,16 @@ export interface Operations {
     };
     "response": Schemas["Prediction"];
   };
+  "POST /api/v1/queues/{queue}/rollback": {
+    "options": {
+      "path": {
+        "queue": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["QueueRollback"];
+    };
+    "response": Schemas["QueueVersions"];
+  };
   "POST /api/v1/rules": {
     "options": {
       "idempotencyKey"?: string;
@@ -3495,6 +3710,15 @@ export interface Operations {
       "body": Schemas["NewMessage"];
     };
     "response": Schemas["SentMessage"];
+  };
+  "POST /api/v1/tasks/{task_id}/move": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "body": Schemas["TaskMove"];
+    };
+    "response": Schemas["TaskMoveReport"];
   };
   "POST /api/v1/tasks/{task_id}/reject": {
     "options": {
@@ -3634,6 +3858,16 @@ export interface Operations {
       "body": Schemas["WorkWait"];
     };
     "response": Schemas["WaitStatus"];
+  };
+  "PUT /api/v1/queues/{queue}/deployment": {
+    "options": {
+      "path": {
+        "queue": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body": Schemas["QueueDeployment"];
+    };
+    "response": Schemas["QueueVersions"];
   };
   "PUT /api/v1/secrets/{secret_name}": {
     "options": {

@@ -1,18 +1,10 @@
-import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
+import type { ReactElement } from "react";
 import { allPages, api, read } from "../api/client";
-import { asApiError } from "../api/http";
 import { useTaskPermission } from "../api/resources";
 import { Dialog } from "../components/Dialog";
-import { describe } from "../components/Feedback";
-import { TaskLink } from "../components/Values";
 import { count, plural } from "../format";
 import { RepeatedEffectsWarning } from "./task/Resume";
-
-export interface Target {
-  task_id: string;
-  title?: string;
-  created_by?: string;
-}
+import { type Target, useBulkRequests } from "./useBulkRequests";
 
 /** An action on many tasks. */
 export interface Bulk {
@@ -49,12 +41,6 @@ const actions = {
   },
 } as const;
 
-const parallelRequests = 4;
-const listedFailures = 20;
-/** A rate limit or an overload delays a task for up to a minute before it counts as failed. */
-const retries = 30;
-const retryMilliseconds = 2000;
-
 export function bulkLabel({ action, size }: Omit<Bulk, "targets">): string {
   return `${action} ${plural(size, "task")}`;
 }
@@ -66,20 +52,6 @@ export async function failedTasks(filters: Record<string, string | undefined>): 
     (page) => page.tasks,
   );
   return tasks.reverse();
-}
-
-async function withRetries(request: () => Promise<unknown>, isWanted: () => boolean): Promise<void> {
-  for (let attempt = 0; ; attempt++) {
-    try {
-      await request();
-      return;
-    } catch (error) {
-      const { status, code } = asApiError(error);
-      if ((status !== 429 && code !== "overloaded") || attempt === retries) throw error;
-      await new Promise((resolve) => setTimeout(resolve, retryMilliseconds));
-      if (!isWanted()) throw error;
-    }
-  }
 }
 
 interface Props {
@@ -95,54 +67,22 @@ interface Props {
 export function BulkDialog({ bulk, onDone, onClose }: Props): ReactElement {
   const { done, operation, permission, note } = actions[bulk.action];
   const mayFor = useTaskPermission();
-  const remaining = useRef<Target[]>();
-  const isOpen = useRef(true);
-  const [progress, setProgress] = useState({ succeeded: 0, total: 0 });
-  const [failures, setFailures] = useState<Array<Target & { problem: string }>>([]);
-  useEffect(
-    () => () => {
-      isOpen.current = false;
-    },
-    [],
-  );
+  const { run, failures, view } = useBulkRequests(done);
 
   async function perform(key: string): Promise<string> {
-    const queue = [...(remaining.current ?? (await bulk.targets()))];
-    const total = queue.length;
-    const failed: typeof failures = [];
-    let succeeded = 0;
-    async function work(): Promise<void> {
-      for (let target = queue.shift(); target && isOpen.current; target = queue.shift()) {
-        const { task_id, created_by } = target;
-        const request = (): Promise<unknown> =>
-          api(operation, { path: { task_id }, idempotencyKey: `${key}-${task_id}` });
-        try {
-          if (!mayFor(permission, created_by)) throw new Error("You may not control this user's tasks");
-          await withRetries(request, () => isOpen.current);
-          succeeded += 1;
-        } catch (error) {
-          failed.push({ ...target, problem: describe(asApiError(error)) });
-        }
-        setProgress({ succeeded, total });
-      }
-    }
-    setFailures([]);
-    await Promise.all(Array.from({ length: parallelRequests }, work));
-    remaining.current = failed;
-    setFailures(failed);
+    const targets = failures.length ? failures : await bulk.targets();
+    const total = targets.length;
+    const { succeeded, failed, isStopped } = await run(targets, async ({ task_id, created_by }) => {
+      if (!mayFor(permission, created_by)) throw new Error("You may not control this user's tasks");
+      await api(operation, { path: { task_id }, idempotencyKey: `${key}-${task_id}` });
+    });
     const summary = `${done} ${count(succeeded)} of ${plural(total, "task")}.`;
-    if (!isOpen.current) return summary;
+    if (isStopped) return summary;
     if (failed.length) throw new Error(`${summary} ${count(failed.length)} failed.`);
     onDone?.();
     return `${done} ${plural(total, "task")}.`;
   }
 
-  const failureList: ReactNode = failures.slice(0, listedFailures).map((failure) => (
-    <li key={failure.task_id}>
-      <TaskLink task={failure} />
-      <span className="small">{failure.problem}</span>
-    </li>
-  ));
   return (
     <Dialog
       title={`${bulkLabel(bulk)}?`}
@@ -152,15 +92,7 @@ export function BulkDialog({ bulk, onDone, onClose }: Props): ReactElement {
       onClose={onClose}
     >
       {note}
-      {progress.total > 0 && failures.length === 0 && (
-        <progress aria-label={done} max={progress.total} value={progress.succeeded} />
-      )}
-      {failures.length > 0 && (
-        <ul className="reasons preview" aria-label="Failures">
-          {failureList}
-          {failures.length > listedFailures && <li>and {count(failures.length - listedFailures)} more</li>}
-        </ul>
-      )}
+      {view}
     </Dialog>
   );
 }

@@ -11,9 +11,10 @@ import { Badge, TaskLink, Time, WaitingReason } from "../components/Values";
 import { count, words } from "../format";
 import { Link } from "../router";
 import { Deliveries } from "./automation/Deliveries";
-import { type Bulk, BulkDialog, type Target } from "./BulkDialog";
+import { type Bulk, BulkDialog } from "./BulkDialog";
 import { Approvals } from "./task/Approvals";
 import { RepeatedEffectsWarning, ResumeButton } from "./task/Resume";
+import type { Target } from "./useBulkRequests";
 
 const pageSize = 20;
 

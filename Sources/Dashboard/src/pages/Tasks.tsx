@@ -24,10 +24,10 @@ const statuses: Array<Task["status"]> = [
   "cancelled",
 ];
 /** The page's query parameters have the API's names. */
-const controlNames = ["q", "status", "task_type", "created_by", "error", "created_after"];
+const controlNames = ["q", "status", "task_type", "created_by", "error", "created_after", "version"];
 const timeNames = ["created_after", "created_before", "failed_after", "failed_before"];
 const failureNames = ["error", "error_group", "failed_after", "failed_before"];
-const filterNames = [...controlNames, ...timeNames, "agent", "priority", "error_group"];
+const filterNames = [...controlNames, ...timeNames, "agent", "priority", "error_group", "queue"];
 const ages = { "The last hour": 1, "The last 24 hours": 24, "The last 7 days": 7 * 24, "The last 30 days": 30 * 24 };
 
 export function Tasks(): ReactElement {
@@ -156,6 +156,7 @@ function Filters({ filters }: { filters: Record<string, string> }): ReactElement
       </Field>
       <TextFilter name="created_by" label="Created by" placeholder="Anyone" />
       <TextFilter name="error" label="Error contains" placeholder="Any text" />
+      <TextFilter name="version" label="Version" placeholder="Any" />
       {others.map(([name, value]) => (
         <Link key={name} className="button" to={withQuery({ [name]: "", cursor: "" })} title="Remove this filter">
           {words(name)}: {timeNames.includes(name) && Date.parse(value) ? dateTime(value) : value} ×
@@ -240,6 +241,10 @@ function TaskTable({ tasks: latest, listsFailures, empty }: TaskTableProps): Rea
           },
           { header: "Status", cell: (task) => <Badge status={task.status} /> },
           { header: "Type", cell: (task) => task.task_type },
+          tasks.some((task) => task.execution_metadata.version) && {
+            header: "Version",
+            cell: (task) => task.execution_metadata.version ?? none,
+          },
           { header: "Node", cell: (task) => task.execution_metadata.node ?? none },
           { header: "By", cell: (task) => task.created_by },
           { header: "Duration", kind: "number", cell: (task) => duration(task.duration_seconds) },

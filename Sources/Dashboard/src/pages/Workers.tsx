@@ -7,9 +7,10 @@ import { Loaded, Notice } from "../components/Feedback";
 import { Card, Page } from "../components/Layout";
 import { Table } from "../components/Table";
 import { Badge, CodeBlock, Time } from "../components/Values";
-import { count, plural } from "../format";
+import { count, none, plural } from "../format";
 import { Link, taskPath } from "../router";
 import { agentPath } from "./Agents";
+import { Versions } from "./versions/Versions";
 
 type Queue = Schemas["Queue"];
 type Worker = Schemas["Worker"];
@@ -52,6 +53,7 @@ export function Workers(): ReactElement {
             <Card title="Queues" note="Delayed steps have failed and wait for their next attempt.">
               <QueueTable queues={queues} />
             </Card>
+            <Versions queues={queues.map((queue) => queue.name)} />
             <Card title="Connected workers">
               <WorkerTable workers={workers} />
             </Card>
@@ -135,6 +137,7 @@ function WorkerTable({ workers }: { workers: Worker[] }): ReactElement {
             </>
           ),
         },
+        workers.some((worker) => worker.version) && { header: "Version", cell: (worker) => worker.version ?? none },
         {
           header: "State",
           cell: ({ polling, running }) =>
@@ -151,7 +154,7 @@ function FirstWorker({ queue }: { queue?: Queue }): ReactElement {
   const program = `import amas
 from your_code import your_function
 
-worker = amas.Worker("${queue?.name ?? "QUEUE"}")
+worker = amas.Worker("${queue?.name ?? "QUEUE"}", version="${queue?.current_version ?? "1"}")
 
 @worker.agent("${queue?.agents[0] ?? "AGENT_ID"}")
 def run(ctx: amas.Context):

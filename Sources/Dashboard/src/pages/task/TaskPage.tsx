@@ -22,6 +22,7 @@ import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
 import { Link, navigate, taskPath } from "../../router";
 import { Deliveries } from "../automation/Deliveries";
+import { TaskVersionButton } from "../versions/TaskVersionButton";
 import { Approvals } from "./Approvals";
 import { Artifacts } from "./Artifacts";
 import { Children } from "./Children";
@@ -148,8 +149,8 @@ function runsOnWorkers({ task, executions, progress }: Details & { progress?: Pr
 }
 
 function Runner(details: Details & { progress?: Progress }): ReactElement {
-  const { node, attempt } = details.task.execution_metadata;
-  if (runsOnWorkers(details)) return <Stat label="Runs on" value="workers" />;
+  const { node, attempt, version } = details.task.execution_metadata;
+  if (runsOnWorkers(details)) return <Stat label="Runs on" value="workers" note={version && `version ${version}`} />;
   return <Stat label="Node" value={node ?? none} note={`attempt ${attempt}`} />;
 }
 
@@ -170,6 +171,7 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
   return (
     <>
       {mayExecute && task.status === "failed" && <ResumeButton className="primary" taskID={task.task_id} />}
+      {mayExecute && <TaskVersionButton task={task} />}
       {mayExecute && progress?.waiting?.reason === "held" && (
         <ActionButton className="primary" label="Start" onClick={execute} />
       )}
@@ -227,6 +229,12 @@ function State({ task, progress }: { task: Task; progress?: Progress }): ReactEl
         <strong>{isCancelled ? `Cancelled by ${failure.subject}.` : "Failed."}</strong>{" "}
         {isCancelled ? failure.message : sentence(failureText(failure))}{" "}
         {!isCancelled && failure.subject && `(${failure.subject})`}
+        {failure.reason === "diverged" && (
+          <span className="block">
+            Its checkpoints and messages are kept. Resume it on a version whose code matches them, or save it for a
+            local replay with <code>amas task export {task.task_id}</code>.
+          </span>
+        )}
       </Notice>
     );
   }

@@ -13,7 +13,7 @@ import { Link, navigate, taskPath, useLocation, withQuery } from "../../router";
 import { Limits } from "./Limits";
 import { RangeLinks, SpendChart } from "./shared";
 
-const attributes = ["user", "key", "team", "model", "provider", "agent", "tag", "status"] as const;
+const attributes = ["user", "key", "team", "model", "provider", "agent", "version", "tag", "status"] as const;
 const shownGroups = 50;
 const regularStatuses = ["completed", "cached", "cancelled"];
 
@@ -156,7 +156,7 @@ function Calls({ range, filters }: Selection): ReactElement {
                 {
                   header: "Call",
                   kind: "main",
-                  cell: ({ provider, model, user, team, key, tags, task_id, agent }) => (
+                  cell: ({ provider, model, user, team, key, tags, task_id, agent, version }) => (
                     <>
                       <span className="strong">
                         {provider}/{model}
@@ -167,6 +167,7 @@ function Calls({ range, filters }: Selection): ReactElement {
                       {task_id && (
                         <Link className="small block" to={taskPath(task_id)}>
                           Task of {agent}
+                          {version && `, version ${version}`}
                         </Link>
                       )}
                     </>

@@ -35,6 +35,7 @@ function attemptFacts({ entry, journal, executions }: Props): Record<string, Rea
     Traceback: text("traceback", entry.traceback),
     Agent: entry.name !== entry.step && entry.name,
     Worker: entry.worker,
+    Version: entry.version,
     Node: entry.node,
     Summary: entry.node && execution?.summary,
     "Provider calls": !hasCalls && providerCalls(execution?.provider_attempts),
@@ -84,6 +85,8 @@ function factsOfKind(props: Props): Record<string, ReactNode> {
       return { Message: text("message", entry.message), Logger: entry.name, Checkpoint: entry.checkpoint };
     case "resume":
       return { "Resumed by": entry.resumed_by, From: entry.name };
+    case "move":
+      return { "From version": entry.from_version, "To version": entry.version, "Moved by": entry.moved_by };
     case "wait":
       return {
         Checkpoint: entry.name,

@@ -20,7 +20,7 @@ export function initialFilter(task: Task, journal: Journal): Filter {
 const views: Record<string, (entry: Entry) => boolean> = {
   All: () => true,
   Problems: isProblem,
-  Outline: ({ kind }) => kind === "attempt" || kind === "approval" || kind === "resume",
+  Outline: ({ kind }) => ["attempt", "approval", "resume", "move"].includes(kind),
   Checkpoints: ({ kind }) => kind === "checkpoint",
   "Model calls": ({ kind }) => kind === "model_call",
   "Tool calls": ({ kind }) => kind === "tool_call",

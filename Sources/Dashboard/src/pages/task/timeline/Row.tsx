@@ -28,7 +28,7 @@ const kindsInsideAttempts: Array<Entry["kind"]> = [
   "message",
   "stream",
 ];
-const kindsWithoutDuration: Array<Entry["kind"]> = ["log", "resume", "gap"];
+const kindsWithoutDuration: Array<Entry["kind"]> = ["log", "resume", "move", "gap"];
 
 export function Row({ entry, description, showsStep, axis, openEnd, startsOpen, details }: Props): ReactElement {
   const [choice, setChoice] = useState<boolean>();

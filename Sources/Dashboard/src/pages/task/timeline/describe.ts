@@ -93,7 +93,7 @@ export function describeEntry(entry: Entry, next?: Entry): Description {
     case "attempt":
       return {
         label: `Attempt ${entry.attempt}`,
-        title: `${entry.step} on ${entry.worker ?? entry.node ?? "a worker"}`,
+        title: `${entry.step} on ${entry.worker ?? entry.node ?? "a worker"}${entry.version ? `, version ${entry.version}` : ""}`,
         note: attemptNote(entry, next),
       };
     case "approval":
@@ -115,6 +115,12 @@ export function describeEntry(entry: Entry, next?: Entry): Description {
         label: "Resume",
         title: `Resumed by ${entry.resumed_by}${name && ` from ${name}`}`,
         note: entry.discarded ? `Discarded: ${count(entry.discarded)}` : undefined,
+      };
+    case "move":
+      return {
+        label: "Move",
+        title: `Moved to version ${entry.version} by ${entry.moved_by}`,
+        note: entry.forced ? "Without a dry replay." : undefined,
       };
     case "wait":
       return {
