@@ -11,7 +11,7 @@ from datetime import timedelta
 import amas
 import openai
 
-worker = amas.Worker("chat")
+worker = amas.Worker("chat", version="1")
 
 
 def reply(ctx: amas.Context, history: list[dict[str, str]]) -> str:

@@ -8,7 +8,7 @@ amas.Client().run("digest", {"documents": ["First text", "Second text"]}, budget
 import amas
 import openai
 
-worker = amas.Worker("documents")
+worker = amas.Worker("documents", version="1")
 
 
 @worker.agent(prompt="Summarise the text in one sentence.", replay_model_calls=True)

@@ -31,7 +31,7 @@ graph = create_agent(
     system_prompt="Help the customer with their orders.",
     middleware=[HumanInTheLoopMiddleware({"refund": True})],
 )
-worker = amas.Worker("support")
+worker = amas.Worker("support", version="1")
 
 
 @worker.agent(replay_model_calls=True)

@@ -26,7 +26,7 @@ def refund(order: str) -> str:
 
 
 agent = Agent(name="Support", instructions="Help the customer with their orders.", tools=[order_status, refund])
-worker = amas.Worker("support")
+worker = amas.Worker("support", version="1")
 
 
 @worker.agent(replay_model_calls=True)

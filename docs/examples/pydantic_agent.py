@@ -38,7 +38,7 @@ def refund(order: str) -> str:
     return f"Order {order} is refunded."
 
 
-worker = amas.Worker("support")
+worker = amas.Worker("support", version="1")
 
 
 @worker.agent(replay_model_calls=True)

@@ -2,7 +2,7 @@
 
 import amas
 
-worker = amas.Worker("billing")
+worker = amas.Worker("billing", version="1")
 
 
 def pay(order: str, cents: int, key: str) -> str:

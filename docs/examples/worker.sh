@@ -30,7 +30,8 @@ run_step() {
 }
 
 while true; do
-  claim=$(jq -n --arg worker "$HOSTNAME-$$" '{queues: ["shell"], $worker}' | call claim 6 --header 'Prefer: wait=2') || sleep 1
+  claim=$(jq -n --arg worker "$HOSTNAME-$$" '{queues: ["shell"], $worker, version: "1"}' |
+    call claim 6 --header 'Prefer: wait=2') || sleep 1
   job=$(jq -c '.jobs[0]' <<<"$claim")
   [ -n "$job" ] || continue
   send_heartbeats &
