@@ -33,6 +33,7 @@ def start_worker(cluster, monkeypatch):
             eventually(lambda: worker.name in str(cluster.api("GET", "/workers")), f"the worker of {version}")
 
         yield start
+    eventually(lambda: "shipping" not in str(cluster.api("GET", "/workers")), "the workers to leave")
 
 
 def confirm(page, label):

@@ -48,7 +48,7 @@ const failureTexts: Record<string, string> = {
   dependency_failed: "A task that it depends on did not complete",
   budget: "The task exceeded its budget",
   rejected: "A step was rejected",
-  diverged: "The replay diverged",
+  diverged: "The code does not match the task",
 };
 
 export function failureText({ reason, message }: { reason?: string | null; message?: string | null }): string {

@@ -97,7 +97,7 @@ function QueueTable({ queues }: { queues: Queue[] }): ReactElement {
             </>
           ),
         },
-        { header: "Waiting", kind: "number", cell: (queue) => count(queue.waiting) },
+        { header: "Queued", kind: "number", cell: (queue) => count(queue.waiting) },
         { header: "Delayed", kind: "number", cell: (queue) => count(queue.delayed) },
         { header: "Running", kind: "number", cell: (queue) => count(queue.running) },
         { header: "Workers", kind: "number", cell: (queue) => count(queue.workers) },

@@ -28,7 +28,7 @@ export function MoveDialog({ move, onClose }: { move: Move; onClose: () => void 
         body: { version, dry_run: true },
       });
       const refused = steps.find(({ outcome }) => outcome === "diverged" || outcome === "failed");
-      if (refused) throw new Error(`The dry replay ${refused.outcome}: ${refused.message}`);
+      if (refused) throw new Error(refused.message ?? `The dry replay ${refused.outcome}`);
     });
     setVerdict(`${count(succeeded)} of ${plural(targets.length, "task")} can move to ${version}. None was moved.`);
     return undefined;
