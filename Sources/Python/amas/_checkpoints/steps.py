@@ -18,9 +18,10 @@ from .._replay.mismatch import AmbiguousCall, difference
 from .._replay.order import Order
 from .._replay.tree import Call, Level, tick
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
-from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
+from .attempt import POLL_SECONDS, RELEASE, Attempt
 from .store import Store
 from .tracing import checkpoint_span
+from .turns import pass_turn, wait_for_turn, wait_for_turn_async
 
 Value = TypeVar("Value")
 Outcome = tuple[object, BaseException | None]
@@ -378,36 +379,6 @@ def finished_entry(call: Call) -> Entry | None:
 
 def _ticket(entry: Entry) -> Ticket | None:
     return entry.identity.ticket if entry.identity and not entry.is_pending else None
-
-
-def _order_of(call: Call) -> Order | None:
-    """None if no other call can be running beside this one."""
-    level = call.branch.level
-    return level.order if level.is_parallel else None
-
-
-def wait_for_turn(call: Call, is_replay: bool) -> None:
-    if (order := _order_of(call)) and call.identity.ticket:
-        call.branch.waiting = call
-        order.wait(call.identity.ticket, yields=is_replay and bool(call.branch.path))
-
-
-async def wait_for_turn_async(call: Call) -> None:
-    if (order := _order_of(call)) and call.identity.ticket:
-        call.branch.waiting = call
-        await order.wait_async(call.identity.ticket)
-
-
-def pass_turn(call: Call) -> None:
-    attempt = attempt_of(call.branch)
-    with attempt.lease.lock:
-        call.has_returned = True
-        attempt.guard.path.note_return(call)
-        call.branch.waiting = None
-        if call not in attempt.running:
-            call.arguments = None
-    if call.identity.ticket and call.branch.level.order:
-        call.branch.level.order.finish(call.identity.ticket)
 
 
 def _canceller(call: Call, task: "asyncio.Task[Outcome]") -> Callable[[], None]:

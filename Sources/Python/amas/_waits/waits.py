@@ -13,7 +13,8 @@ from typing import Any, cast
 
 from .._checkpoints.attempt import RELEASE, Attempt
 from .._checkpoints.divergence import Delays
-from .._checkpoints.steps import Steps, finished_entry, pass_turn, unwrap, wait_for_turn, wait_for_turn_async
+from .._checkpoints.steps import Steps, finished_entry, unwrap
+from .._checkpoints.turns import pass_turn, wait_for_turn, wait_for_turn_async
 from .._replay.entry import Entry
 from .._replay.tree import Call
 from .._transport.lease import CALL_SECONDS
