@@ -132,6 +132,21 @@ def test_a_whole_version_moves_except_the_task_that_would_diverge(cli, queue):
     assert re.search(r", version v1\n.*moved by \S+ from version v1 to version v2\n.*, version v2\n", timeline, re.S)
 
 
+def test_the_step_of_a_plan_in_another_queue_keeps_its_version(cli, cluster, client, queue):
+    with contextlib.ExitStack() as stack:
+        other = Queue(cluster, client, stack)
+        steps = [{"id": each.name, "agent": each.name} for each in (queue, other)]
+        task = client.submit(queue.name, plan={"steps": steps}).id
+        for each in queue, other:
+            each.start("v1")
+            each.await_counts("v1", waiting=1)
+        queue.start("v2")
+        assert cli(f"task move --queue {queue.name} --from v1 --to v2").stdout == f"moved {task}\n"
+        queue.await_counts("v2", waiting=1)
+        other.await_counts("v1", waiting=1)
+        client.cancel(task)
+
+
 def test_a_running_task_is_repeated_until_it_waits(cli, queue):
     queue.start("v1")
     task = queue.submit(slow=True, confirms=True)

@@ -45,7 +45,8 @@ extension TaskCommand {
             let client = try options.client(waitingFor: "the tasks to move")
             try await checkVersions(client)
             let mover = TaskMover(
-                client: client, version: to, step: step, isForced: force, isDryRun: dryRun, skipsFinished: ids.isEmpty)
+                client: client, version: to, step: step, isForced: force, isDryRun: dryRun, queue: queue,
+                fromVersion: from)
             var reports = try await move(selectedIDs(client), with: mover)
             let deadline = ContinuousClock.now + .seconds(wait.seconds)
             repeat {

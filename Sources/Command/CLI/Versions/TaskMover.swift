@@ -22,13 +22,16 @@ struct TaskMover: Sendable {
     let step: String?
     let isForced: Bool
     let isDryRun: Bool
-    /// Whether a task that has finished since it was selected needs no move, instead of being an error.
-    let skipsFinished: Bool
+    /// Set when a whole version moves. A plan may also have steps in other queues, and on other versions.
+    let queue: String?
+    let fromVersion: String?
 
     func move(_ id: String) async -> Report {
         let path = "/api/v1/tasks/\(id.percentEncoded)"
         var body: [String: JSONValue] = ["version": .string(version)]
         if let step { body["step"] = .string(step) }
+        if let queue { body["queue"] = .string(queue) }
+        if let fromVersion { body["from_version"] = .string(fromVersion) }
         if isForced { body["force"] = .bool(true) }
         if isDryRun { body["dry_run"] = .bool(true) }
         do throws(CommandFailure) {
@@ -39,7 +42,8 @@ struct TaskMover: Sendable {
             if ["task_busy", "rate_limited", "overloaded"].contains(error.problem) {
                 return Report(id: id, outcome: .busy, failure: error)
             }
-            if skipsFinished, error.problem == "wrong_state",
+            // A task of the version may have finished since it was listed.
+            if fromVersion != nil, error.problem == "wrong_state",
                 let task = try? await client.request(.get, "\(path)/progress?consistency=strong").body,
                 TaskFollowing.hasEnded(task)
             {
@@ -53,8 +57,7 @@ struct TaskMover: Sendable {
         if response["moved"]?.boolValue == true { return Report(id: id, outcome: .moved) }
         let steps = response["steps"]?.arrayValue ?? []
         if let step = steps.first(where: { $0["outcome"] == "diverged" || $0["outcome"] == "failed" }) {
-            let message =
-                "the dry replay \(TaskPrinting.plain(step["outcome"])): \(TaskPrinting.plain(step["message"]))"
+            let message = step["message"]?.stringValue ?? "the dry replay \(TaskPrinting.plain(step["outcome"]))"
             return Report(id: id, outcome: .refused, failure: CommandFailure(code: .failed, message: message))
         }
         let wouldMove = isDryRun && steps.contains { $0["from_version"]?.stringValue != version }

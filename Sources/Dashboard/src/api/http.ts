@@ -21,6 +21,7 @@ const timeoutMilliseconds = 20_000;
 
 /** Seconds that a slow operation adds to this timeout. `Prefer` makes the load balancer wait too. */
 const slowOperations: Partial<Record<Operation, number>> = {
+  "POST /api/v1/tasks/{task_id}/move": 45,
   "POST /api/v1/agents/ai-providers/{provider_id}/test": 60,
   "POST /api/v1/mcp/servers": 60,
   "PATCH /api/v1/mcp/servers/{server_name}": 60,

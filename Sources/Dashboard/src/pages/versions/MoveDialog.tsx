@@ -9,6 +9,8 @@ import { VersionField } from "./VersionField";
 export interface Move {
   title: string;
   suggestions: string[];
+  /** Leaves a plan's other steps where they are. */
+  only?: { queue: string; from_version: string };
   /** Called for each try, so that it leaves out the tasks that have moved. */
   targets: () => Promise<Target[]>;
 }
@@ -25,7 +27,7 @@ export function MoveDialog({ move, onClose }: { move: Move; onClose: () => void 
     const { succeeded } = await run(targets, async ({ task_id }) => {
       const { steps } = await api("POST /api/v1/tasks/{task_id}/move", {
         path: { task_id },
-        body: { version, dry_run: true },
+        body: { ...move.only, version, dry_run: true },
       });
       const refused = steps.find(({ outcome }) => outcome === "diverged" || outcome === "failed");
       if (refused) throw new Error(refused.message ?? `The dry replay ${refused.outcome}`);
@@ -38,7 +40,7 @@ export function MoveDialog({ move, onClose }: { move: Move; onClose: () => void 
     setVerdict(undefined);
     const targets = await move.targets();
     const { succeeded, failed, isStopped } = await run(targets, ({ task_id }) =>
-      api("POST /api/v1/tasks/{task_id}/move", { path: { task_id }, body: { version, force } }),
+      api("POST /api/v1/tasks/{task_id}/move", { path: { task_id }, body: { ...move.only, version, force } }),
     );
     const summary = `Moved ${count(succeeded)} of ${plural(targets.length, "task")} to ${version}.`;
     if (failed.length > 0 && !isStopped) throw new Error(summary);

@@ -70,6 +70,7 @@ function VersionCard({ deployment }: { deployment: Deployment }): ReactElement {
     setMove({
       title: `Move the tasks of version ${from}?`,
       suggestions: others.flatMap(({ version }) => version ?? []),
+      only: { queue, from_version: from },
       targets: () => unfinishedTasks(queue, from),
     });
   }
