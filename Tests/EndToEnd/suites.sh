@@ -37,8 +37,12 @@ prepare_suite() {
       require_packages chromium-headless-shell $font_packages
       add_test_packages playwright axe-playwright-python oidc-provider-mock ;;
     Frameworks)
-      add_test_packages openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[mcp,openai]' \
-        'fastmcp-slim[server]'
+      local frameworks=(openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[mcp,openai]'
+        'fastmcp-slim[server]')
+      install_python newest-frameworks --constraint "$project/Tests/EndToEnd/Frameworks/newest-constraints.txt" \
+        pytest "${frameworks[@]}"
+      export TEST_NEWEST_FRAMEWORKS=$python
+      add_test_packages "${frameworks[@]}"
       export FASTMCP_CHECK_FOR_UPDATES=off PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS=1
       install_amas_package ;;
     Gateway)

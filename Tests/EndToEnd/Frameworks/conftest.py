@@ -72,11 +72,12 @@ def serve(cluster):
 
 @pytest.fixture
 def start(model):
-    """Starts a task without a cluster. By default it loses its lease after every checkpoint."""
+    """Starts a task without a cluster. By default it loses its lease after every checkpoint, and has a version."""
     with contextlib.ExitStack() as stack:
 
-        def submit(function, interrupt=True, **definition):
-            environment = stack.enter_context(Environment(interrupt=interrupt, models_url=model.url, timeout=TIMEOUT))
+        def submit(function, interrupt=True, version="1", **definition):
+            environment = Environment(interrupt=interrupt, models_url=model.url, timeout=TIMEOUT, version=version)
+            stack.enter_context(environment)
             environment.add(function, "agent", **definition)
             return environment.submit("agent")
 

@@ -3,12 +3,14 @@
 import asyncio
 import copy
 import json
+import secrets
 from dataclasses import dataclass
 from typing import Any, NoReturn
 
 from .._replay import cancellation
 from .._replay.caught import Raised, follows
 from .._replay.entry import Entry
+from .._replay.history import ATTACHMENT_PREFIX
 from .._replay.tree import Call, tick
 from .._transport.lease import DOWNLOAD_SECONDS, check_size
 from .._values import conversion, exceptions
@@ -94,6 +96,8 @@ class Store:
 
     def replay(self, call: Call, entry: Entry) -> object:
         """Blocks only for an entry with `value_bytes`."""
+        for repeat in entry.on_replay:
+            repeat()
         if entry.error and entry.error.get("task_cancelled"):
             raise Cancelled
         if entry.error is not None:
@@ -136,6 +140,22 @@ class Store:
         except (NonRetryableError, Error) as error:
             # An agent that caught this would take a branch that its first run did not take.
             self._attempt.suspend(error)
+
+    def read_attachment(self, entry: Entry) -> object:
+        """Blocks only for an entry with `value_bytes`."""
+        return self.fetch(entry.name) if "value_bytes" in entry.content else entry.content["value"]
+
+    def _attach(self, topic: str, value: object) -> str:
+        """Returns its name, which is new each time because a failed checkpoint can run again."""
+        name = f"{ATTACHMENT_PREFIX}{topic} {secrets.token_hex(8)}"
+        try:
+            self._attempt.lease.post("checkpoint", {"name": name}, f"checkpoint {name!r}", ("value", encode(value)))
+        except (NonRetryableError, Error) as error:
+            self._attempt.suspend(error)
+        with self._attempt.lease.lock:
+            # The next try of an outer checkpoint may need it.
+            self._attempt.history.attachments[name] = Entry(name, None, 0, {"value": value})
+        return name
 
     def _spawn(self, call: Call, child: NewChild) -> object:
         fields: dict[str, object] = {
@@ -192,6 +212,8 @@ class Store:
             description = {"type": type(error).__name__, "message": "(the exception cannot be described)"}
         if call.has_doubtful_stream:
             description["doubtful_stream"] = True
+        if call.recording and (output := call.recording()):
+            description["attachment"] = self._attach("output", output)
         self._write(call, {"error": description})
         with lease.lock:
             self._attempt.caught.note_error(call, error, None)
@@ -205,6 +227,9 @@ class Store:
         fields = {"name": call.name, "call": identity.to_text(), "started": call.started_seconds, **content}
         if "pending" not in content:
             fields["ended"] = lease.elapsed()
+            call.recording = None
+            for topic, attached in call.attachments:
+                self._attach(topic, attached)
             self._attempt.stream.commit_before(call)
         try:
             encoded = ("value", value) if value else None
@@ -226,7 +251,9 @@ class Store:
                 self._attempt.caught.note_value(call)
             call.is_stored |= "pending" not in content
             is_late = "pending" in content and call.name in self._attempt.history.checkpoints.entries
-            if call.is_inside_retry and not is_late:
+            if call.name.startswith(ATTACHMENT_PREFIX):
+                self._attempt.history.attachments[call.name] = Entry(call.name, None, 0, content)
+            elif call.is_inside_retry and not is_late:
                 stored = {"value": json.loads(value)} if value else content
                 self._attempt.history.checkpoints.add(Entry(call.name, call.identity, 0, stored, call))
 

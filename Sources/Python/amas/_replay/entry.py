@@ -1,5 +1,6 @@
 """One stored checkpoint or approval request."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Protocol
 
@@ -20,6 +21,8 @@ class Entry:
     # Exactly one of `value`, `value_bytes`, `error` and `pending`, as in the protocol.
     content: dict[str, Any]
     taken_by: Identified | None = None
+    # With these an adapter repeats what the function did to the memory of its framework.
+    on_replay: tuple[Callable[[], object], ...] = ()
 
     @property
     def is_pending(self) -> bool:

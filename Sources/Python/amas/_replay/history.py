@@ -12,6 +12,8 @@ from .entry import Entry
 from .identity import Identity
 
 NAME_BYTES: int = 256
+# Starts the name of data that an adapter needs to replay other checkpoints. No call is matched with it.
+ATTACHMENT_PREFIX: str = "(attachment) "
 # A request from a parallel branch stores a checkpoint with this prefix, which says whose request it is.
 APPROVAL_PREFIX: str = "(approval) "
 # Starts the name of a decision of `ctx.patched`, and is the whole of its `call`.
@@ -68,6 +70,7 @@ class Names:
 class History:
     def __init__(self) -> None:
         self.checkpoints: Names = Names("#")
+        self.attachments: dict[str, Entry] = {}
         # The cluster itself appends "#2" to a request that is made again with other details.
         self.requests: Names = Names(".")
         # The latest approval or rejection of each request.
@@ -99,6 +102,9 @@ class History:
             elif not page["more_parts"]:
                 return
 
+    def attachments_of(self, topic: str) -> list[Entry]:
+        return [entry for name, entry in self.attachments.items() if name.startswith(f"{ATTACHMENT_PREFIX}{topic} ")]
+
     def has_calls_inside(self, name: str) -> bool:
         names = itertools.chain(self.checkpoints.entries, self.requests.entries, self.decisions)
         return any(other.startswith(f"{name}/") for other in names)
@@ -110,6 +116,10 @@ class History:
         if call == PATCH_PREFIX:
             if "value" in stored:
                 self.patches[name] = stored["value"]
+            return
+        if name.startswith(ATTACHMENT_PREFIX):
+            if not stored.get("pending"):
+                self.attachments[name] = Entry(name, None, sequence, stored)
             return
         self.last_sequence = max(self.last_sequence, sequence)
         if name.startswith(APPROVAL_PREFIX) and call:

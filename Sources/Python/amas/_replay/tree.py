@@ -360,6 +360,10 @@ class Call:
         self.is_unwinding: bool = False
         # True if its function has raised, and the stream may lack or repeat some of its items.
         self.has_doubtful_stream: bool = False
+        # Returns what an adapter's function has streamed or counted so far, to be stored with an error.
+        self.recording: Callable[[], object] | None = None
+        # The topics and values of the attachments that are stored before its outcome.
+        self.attachments: tuple[tuple[str, object], ...] = ()
         # The concurrent branches that had finished when it began.
         self.finished_forks: list[Fork] = []
 

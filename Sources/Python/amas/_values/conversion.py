@@ -91,6 +91,18 @@ def subclasses(kind: type) -> list[type]:
     return list(found)
 
 
+def default_of(kind: Any, name: str) -> object:
+    """For a field that a dataclass has gained since its value was stored."""
+    field = kind.__dataclass_fields__[name]
+    if field.default_factory is not dataclasses.MISSING:
+        return field.default_factory()
+    # A dataclass of pydantic can declare its default with `Field`.
+    declared = getattr(kind, "__pydantic_fields__", {}).get(name)
+    if field.default is dataclasses.MISSING or (declared and declared.is_required()):
+        raise TypeError(f"the field {kind.__qualname__}.{name} is not stored, and has no default")
+    return declared.get_default(call_default_factory=True) if declared else field.default
+
+
 def _encode(value: Any, allowed: list[Member]) -> Any:
     if value is None:
         return None
@@ -283,10 +295,11 @@ def _load_dataclass(kind: Any, stored: dict[str, object]) -> object:
     try:
         value = kind(**{field.name: stored[field.name] for field in fields if field.init})
     except TypeError:
-        if len(fields) < len(dataclasses.fields(kind)):
-            raise
         # It has an InitVar or a constructor of its own.
         value = kind.__new__(kind)
+        for field in dataclasses.fields(kind):
+            if field.name not in stored:
+                object.__setattr__(value, field.name, default_of(kind, field.name))
     for field in fields:
         object.__setattr__(value, field.name, stored[field.name])
     return value

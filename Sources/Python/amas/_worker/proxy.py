@@ -165,7 +165,7 @@ class _Handler(BaseHTTPRequestHandler):
             with contextlib.suppress(BrokenPipeError, ConnectionResetError):
                 upstream.request(self.command, endpoint.root + self.path, call.body, call.headers)
             with upstream.getresponse() as response:
-                first = response.read1(PIECE_BYTES) if response.chunked else response.read()
+                first = response.read1(PIECE_BYTES) if response.length is None else response.read()
                 if response.status == 503 and (refusal := Refusal(response, first)).error.code in NODE_FAULTS:
                     raise refusal
                 _stop_if_refused(attempt, response.status)
@@ -175,7 +175,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _relay(self, response: http.client.HTTPResponse, piece: bytes, call: ModelCall) -> None:
         headers = [header for header in response.getheaders() if header[0].lower() not in HOP_HEADERS]
-        if not response.chunked:
+        if response.length is not None:
             self._respond(response.status, headers, piece)
             return
         self._send_head(response.status, [*headers, ("Transfer-Encoding", "chunked")])

@@ -7,47 +7,47 @@ import dataclasses
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from langchain_core.language_models import BaseChatModel
-from langchain_core.messages import AIMessageChunk
-from langchain_core.outputs import ChatGenerationChunk, ChatResult
 from langchain_core.runnables import ensure_config
 from langgraph._internal._constants import CONF, CONFIG_KEY_RUNTIME
 from langgraph.config import get_config
 from langgraph.errors import ParentCommand
 from langgraph.types import Command
 
-from .._replay.current import Inside
 from ..context import current
+from ._langchain_outputs import OUTPUT, ResponseRecorder, StoredModel, count_again, muted, usage_in
+from ._recordings import Recording
 from ._runs import Unit, digest, label, refuse
 from ._shared_state import unchanged
 
 Original = Callable[..., Any]
 MODEL_CALL: str = "model"
-# In a node's configuration: the list of what its models have streamed.
-RESPONSES_KEY: str = "__amas_responses"
 # An attribute of the errors that tools have raised.
 FROM_TOOL: str = "_amas_from_tool"
 
 
 def generate(*args: Any, **kwargs: Any) -> Any:
     unit = _model_call(*args, **kwargs)
+    if not (callbacks := kwargs.get("run_manager")):
+        return unit.run()
+    recorder = ResponseRecorder(callbacks)
     result = unit.run()
-    if callbacks := kwargs.get("run_manager"):
-        chunk = _note_response(result, callbacks)
-        if not unit.has_run:
-            with _muted():
-                callbacks.on_llm_new_token(chunk.text, chunk=chunk)
+    chunk = recorder.finish(result)
+    if not unit.has_run:
+        with muted():
+            callbacks.on_llm_new_token(chunk.text, chunk=chunk)
     return result
 
 
 async def generate_async(*args: Any, **kwargs: Any) -> Any:
     unit = _model_call(*args, **kwargs)
+    if not (callbacks := kwargs.get("run_manager")):
+        return await unit.run_async()
+    recorder = ResponseRecorder(callbacks)
     result = await unit.run_async()
-    if callbacks := kwargs.get("run_manager"):
-        chunk = _note_response(result, callbacks)
-        if not unit.has_run:
-            with _muted():
-                await callbacks.on_llm_new_token(chunk.text, chunk=chunk)
+    chunk = recorder.finish(result)
+    if not unit.has_run:
+        with muted():
+            await callbacks.on_llm_new_token(chunk.text, chunk=chunk)
     return result
 
 
@@ -66,7 +66,7 @@ def stream_events(original: Original, model: Any, /, *args: object, **kwargs: ob
 def _check_direct_stream(model: object) -> None:
     """It is durable inside the agent's own checkpoint or another model's `invoke`, or if the cluster stores it."""
     attempt = current()._attempt
-    if isinstance(model, _StoredModel) or attempt.lease.job["replay_model_calls"]:
+    if isinstance(model, StoredModel) or attempt.lease.job["replay_model_calls"]:
         return
     call = attempt.branch().level.call
     if not call or (isinstance(getattr(call.function, "__self__", None), Unit) and call.options.name != MODEL_CALL):
@@ -83,63 +83,41 @@ def _model_call(original: Original, model: object, messages: list[Any], /, *args
     return unit
 
 
-def _note_response(result: Any, callbacks: Any) -> Any:
-    """Returns the whole response as one chunk of a stream."""
-    message = result.generations[0].message
-    fields = {"content": message.content, "id": message.id, "tool_calls": getattr(message, "tool_calls", [])}
-    ensure_config()[CONF].get(RESPONSES_KEY, []).append({"message": fields, "tags": callbacks.tags})
-    return _chunk(fields)
-
-
-def _chunk(fields: dict[str, Any]) -> Any:
-    return ChatGenerationChunk(message=AIMessageChunk(**fields, chunk_position="last"))
-
-
-def stream_again(response: dict[str, Any]) -> None:
-    """Passes a response of a replayed node to the callbacks, which feed all of a graph's streams."""
-    with _muted():
-        list(_StoredModel(message=response["message"], tags=response["tags"]).stream([]))
-
-
-def _muted() -> Inside:
-    """The stream already has what the token callbacks emitted inside the model's checkpoint."""
-    return Inside(current()._attempt.branch().level.muted_branch())
-
-
-class _StoredModel(BaseChatModel):
-    message: dict[str, Any]
-
-    @property
-    def _llm_type(self) -> str:
-        return "amas-replay"
-
-    def _generate(self, *_: object, **__: object) -> Any:
-        return ChatResult(generations=list(self._stream()))
-
-    def _stream(self, *_: object, **__: object) -> Iterator[Any]:
-        yield _chunk(self.message)
-
-
 def context_unchanged(config: Any) -> contextlib.AbstractContextManager[None]:
     return unchanged(getattr(config[CONF].get(CONFIG_KEY_RUNTIME), "context", None), "the graph's context")
 
 
 def run_tool(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
     def execute() -> object:
-        with context_unchanged(ensure_config()), _marking_errors(), catching_commands() as outcome:
+        with _recording_tool() as outcome:
             outcome["result"] = original(tool, tool_input, *args, **kwargs)
         return outcome
 
-    return _tool_result(_tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute).run())
+    unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
+    return _tool_result(unit, unit.run())
 
 
 async def run_tool_async(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
     async def execute() -> object:
-        with context_unchanged(ensure_config()), _marking_errors(), catching_commands() as outcome:
+        with _recording_tool() as outcome:
             outcome["result"] = await original(tool, tool_input, *args, **kwargs)
         return outcome
 
-    return _tool_result(await _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute).run_async())
+    unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
+    return _tool_result(unit, await unit.run_async())
+
+
+@contextlib.contextmanager
+def _recording_tool() -> Iterator[dict[str, Any]]:
+    """Yields the value of the checkpoint, which is complete at the end of the block."""
+    recording = Recording(OUTPUT)
+    try:
+        with context_unchanged(ensure_config()), _marking_errors(), catching_commands() as outcome:
+            yield outcome
+        outcome.update(usage_in(recording, without=[]))
+    finally:
+        # After an error, the node stores these items.
+        recording.items.clear()
 
 
 def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:
@@ -148,7 +126,9 @@ def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[
     return Unit(label(tool.name), execute, arguments)
 
 
-def _tool_result(outcome: dict[str, Any]) -> Any:
+def _tool_result(unit: Unit, outcome: dict[str, Any]) -> Any:
+    if not unit.has_run:
+        count_again(outcome)
     if "command" in outcome:
         raise_command(outcome, get_config()[CONF]["checkpoint_ns"])
     return outcome["result"]

@@ -12,15 +12,18 @@ import sys
 from typing import Any
 
 from pydantic import AnyUrl, BaseModel
+from pydantic_core import PydanticUndefined
 
-from .._values.conversion import _TEXTS, subclasses
+from .._values.conversion import _TEXTS, default_of, subclasses
 
 TAG: str = "$class"
 _CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, collections.deque)
 _MAPPINGS: tuple[type, ...] = (collections.Counter, collections.OrderedDict)
-_FACTORIES: tuple[type, ...] = (list, set, dict, int, float, str)
+FACTORIES: tuple[type, ...] = (list, set, dict, int, float, str)
 # LangGraph's one value class that is no dataclass.
 _SEND: str = "langgraph.types:Send"
+# The OpenAI Agents SDK adds such attributes to stream events, for example with the number of requests.
+_SDK_ATTRIBUTE: str = "_agents_"
 
 
 def dump(value: Any) -> Any:
@@ -37,7 +40,7 @@ def dump(value: Any) -> Any:
     if kind in _MAPPINGS:
         return _tagged(kind, dump(dict(value)))
     if kind is collections.defaultdict:
-        if value.default_factory not in _FACTORIES:
+        if value.default_factory not in FACTORIES:
             raise TypeError("the factory of a defaultdict must be list, set, dict, int, float or str")
         return _tagged(kind, dump([value.default_factory(), dict(value)]))
     if isinstance(value, dict):
@@ -80,7 +83,7 @@ def load(stored: Any) -> Any:
         raise TypeError(f"{stored[TAG]} is no data class")
     value = object.__new__(kind)
     for name in names:
-        object.__setattr__(value, name, content[name])
+        object.__setattr__(value, name, content[name] if name in content else default_of(kind, name))
     return value
 
 
@@ -126,21 +129,30 @@ def _model_fields(model: Any) -> dict[str, object]:
         for name, value in vars(model).items()
         if name in declared and (name in model.model_fields_set or value != declared[name].default)
     }
+    fields |= {name: value for name, value in vars(model).items() if name.startswith(_SDK_ATTRIBUTE)}
     return {**fields, **(model.model_extra or {}), **(model.__pydantic_private__ or {})}
 
 
 def _model(kind: Any, content: dict[str, object]) -> object:
     """Does not validate: a validator may not accept its own output."""
-    private = {name: content.pop(name) for name in kind.__private_attributes__ if name in content}
+    private = {}
+    for name, attribute in kind.__private_attributes__.items():
+        if name in content:
+            private[name] = content.pop(name)
+        elif attribute.default_factory or attribute.default is not PydanticUndefined:
+            private[name] = attribute.default_factory() if attribute.default_factory else attribute.get_default()
+    added = {name: content.pop(name) for name in list(content) if name.startswith(_SDK_ATTRIBUTE)}
     given = set(content)
-    fields = {
-        name: content.pop(name)
-        if name in content or field.is_required()
-        else field.get_default(call_default_factory=True)
-        for name, field in kind.model_fields.items()
-    }
+    fields: dict[str, object] = {}
+    for name, field in kind.model_fields.items():
+        if name in content:
+            fields[name] = content.pop(name)
+        elif field.is_required():
+            raise TypeError(f"the field {kind.__qualname__}.{name} is not stored, and has no default")
+        else:
+            fields[name] = field.get_default(call_default_factory=True, validated_data=fields)
     state = {
-        "__dict__": fields,
+        "__dict__": fields | added,
         "__pydantic_fields_set__": given,
         "__pydantic_extra__": content if kind.model_config.get("extra") == "allow" else None,
         "__pydantic_private__": private if kind.__private_attributes__ else None,

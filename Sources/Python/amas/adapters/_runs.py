@@ -1,14 +1,18 @@
 """What the adapters share: checkpoints whose names do not depend on a framework's tasks and threads."""
 
+import asyncio
 import contextlib
 import functools
 import hashlib
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+import inspect
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
 from typing import Any, NoReturn
 
 from .._checkpoints.attempt import attempt_of
+from .._checkpoints.divergence import ADVICE, Diverged
 from .._digests.fingerprint import Opaque
 from .._replay.current import Inside, current_branch, is_on_event_loop
+from .._replay.entry import Entry
 from .._replay.marks import RUN_TRACK
 from .._replay.tree import Branch, is_compensating
 from .._values.encoding import clean
@@ -16,6 +20,8 @@ from ..checkpoint import Checkpoint, FrameworkCheckpoint, RetryPolicy
 from ..context import Context, current
 from ..errors import NonRetryableError, Rejected
 from . import _objects
+from ._cancellations import Cancellation
+from ._inputs import as_stored
 
 # Nested checkpoints share the 256 bytes of one name.
 LABEL_BYTES: int = 32
@@ -30,16 +36,27 @@ def refuse(problem: str) -> NoReturn:
     current()._attempt.suspend(NonRetryableError(problem))
 
 
+def diverge(problem: str) -> NoReturn:
+    current()._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
+
+
 def is_dry_replay() -> bool:
-    return current()._lease.is_dry
+    branch = current_branch()
+    return bool(branch and branch.level.attempt.lease.is_dry)
 
 
-def before_unrecorded_tool(name: str) -> None:
+async def before_unrecorded_tool(name: str) -> None:
     """Ends a dry replay, which must not run a tool that every replay runs."""
-    attempt = current()._attempt
-    if attempt.dry_replay:
+    branch = current_branch()
+    if branch and (attempt := attempt_of(branch)).dry_replay:
         attempt.dry_replay.remark(f"It ended at the tool {name!r}, which is not durable.")
-        attempt.guard.hold(attempt.dry_replay.stop(may_wait=not is_on_event_loop()))
+        await attempt.guard.hold_async(attempt.dry_replay.stop(may_wait=True))
+
+
+def finished_checkpoint(branch: Branch, name: str) -> Entry | None:
+    """For a name that is used once, as that of a part is."""
+    entry = attempt_of(branch).history.checkpoints.entries.get(branch.level.prefix + name)
+    return None if entry and entry.is_pending else entry
 
 
 def label(text: str) -> str:
@@ -50,11 +67,12 @@ def digest(*parts: object) -> str:
     return hashlib.blake2b(ascii(parts).encode(), digest_size=5).hexdigest()
 
 
-def wrap(owner: object, name: str, replacement: Callable[..., object]) -> None:
-    """Inside agents, `replacement` is called with the original function and its arguments."""
-    original = getattr(owner, name, None)
-    if original is None:
-        raise ImportError(f"{owner!r} has no {name}; install the version that the extra of the amas package names")
+def wrap(owner: object, name: str, replacement: Callable[..., object], *parameters: str) -> None:
+    """Inside agents, `replacement` is called with the original function and its arguments. It needs `parameters`."""
+    original = getattr(owner, name)
+    for parameter in parameters:
+        if parameter not in inspect.signature(original).parameters:
+            raise ImportError(f"its function {name} has no parameter {parameter!r}")
 
     @functools.wraps(original)
     def function(*args: object, **kwargs: object) -> object:
@@ -101,7 +119,9 @@ class Unit(Opaque):
         try:
             return self._value if self.has_run else _objects.load(stored)
         except Exception as error:
-            refuse(f"the stored value of checkpoint {self._options.name!r} cannot be restored: {error!r}")
+            attempt = current()._attempt
+            problem = f"the stored value of checkpoint {self._options.name!r} cannot be restored: {error!r}"
+            attempt.suspend(attempt.guard.mismatch(problem))
 
 
 def _own_name(*_: object) -> str:
@@ -133,13 +153,16 @@ class Run:
         self._set_name(name)
 
     def begin(self, name: str, *inputs: object) -> None:
+        inputs = as_stored(_own_name, inputs)
         self._set_name(self.context.step(FrameworkCheckpoint(label(name)), _own_name, *inputs))
 
     async def begin_async(self, name: str, *inputs: object) -> None:
+        inputs = as_stored(_own_name_async, inputs)
         self._set_name(await self.context.astep(FrameworkCheckpoint(label(name)), _own_name_async, *inputs))
 
     def _set_name(self, name: str) -> None:
         self.name = name
+        self.cancellation: Cancellation = Cancellation(self.context._steps, self.branch, name)
         self.branch.track = RUN_TRACK + name
         self.branch.level.followers[self.branch.track] = self.branch
 
@@ -151,6 +174,36 @@ class Run:
     async def end_async(self) -> None:
         guard = self.context._attempt.guard
         await guard.hold_async(guard.check_end(self.branch, f"the end of the run {self.name!r}", may_wait=True))
+
+    @contextlib.asynccontextmanager
+    async def running(self, *final_errors: type[Exception], may_wait_at_end: bool = True) -> AsyncIterator[None]:
+        """Encloses the framework's loop. `final_errors` end a run as a result does; others may be temporary."""
+        try:
+            yield
+            if may_wait_at_end:
+                await self.cancellation.wait()
+        except final_errors:
+            await self.end_async()
+            raise
+        except asyncio.CancelledError:
+            await self.cancellation.store_async()
+            raise
+        await (self.cancellation.store_async() if self.cancellation.has_arrived else self.end_async())
+
+    def stored_part(self, name: str) -> Entry | None:
+        return finished_checkpoint(self.branch, name)
+
+    async def stop_if_cancelled(self, name: str) -> None:
+        """Call it before a part. A run that an earlier attempt has cancelled does nothing new."""
+        is_decided = self.branch.level.prefix + name in self.context._attempt.history.decisions
+        if not is_decided and not self.stored_part(name):
+            await self.cancellation.wait()
+
+    @contextlib.asynccontextmanager
+    async def part_async(self, title: str) -> AsyncIterator[str]:
+        with self.part(title) as name:
+            await self.stop_if_cancelled(name)
+            yield name
 
     @contextlib.contextmanager
     def part(self, title: str) -> Iterator[str]:
@@ -173,12 +226,12 @@ class Run:
             branch.is_finished = True
 
     async def step(self, title: str, function: Callable[[], Awaitable[object]]) -> Any:
-        with self.part(title) as name:
+        async with self.part_async(title) as name:
             return await Unit(name, function).run_async()
 
-    def rejection_of_tool(self, title: str, tool: str, details: Mapping[str, object]) -> str | None:
+    async def rejection_of_tool(self, title: str, tool: str, details: Mapping[str, object]) -> str | None:
         """Requests an approval. Returns the text for the model if it is rejected."""
-        with self.part(title) as name:
+        async with self.part_async(title) as name:
             try:
                 self.context.request_approval(name, f"Call {tool}", {"tool": tool, **details}, catch_rejection=True)
             except Rejected as rejection:

@@ -1,4 +1,4 @@
-"""Replays what a tool has changed in its run's `context` or `deps`, since a replay does not call the tool."""
+"""Replays what a tool has changed in its run's usage, `context` or `deps`, since a replay does not call the tool."""
 
 import contextlib
 import dataclasses
@@ -7,27 +7,45 @@ from typing import Any
 
 from ..context import Context
 from . import _objects
+from ._recordings import Recording, items_before_failure_async
 from ._runs import Run, Unit, refuse
 
+AddUsage = Callable[[Any, Any], object]
 
-async def tool_step(run: Run, title: str, function: Callable[[], Awaitable[object]], state: Any) -> Any:
+
+async def tool_step(
+    run: Run, title: str, function: Callable[[], Awaitable[dict[str, object]]], state: Any, usage: object, add: AddUsage
+) -> Any:
+    """Returns the checkpoint's value, which has the members that `function` returns.
+
+    A replay calls `add` with the run's `usage` and each increase that the tool has recorded for it.
+    """
+
     async def call() -> dict[str, object]:
+        recording = Recording(usage)
         before = _snapshot(state)
-        stored = {"result": await function()}
+        stored = await function()
+        if recording.items:
+            stored["usage"] = recording.items
         after = _snapshot(state)
         fields = public_fields(state)
         changed = {name: fields[name] for name in after if name not in before or after[name] != before[name]}
+        changed = {name: value for name, value in changed.items() if value is not usage}
         if lost := [name for name in before if name in fields and name not in after]:
             refuse(f"{title} has put a value that cannot be stored into {lost[0]!r} of the run's context or deps")
         removed = [name for name in before if name not in fields]
         return {**stored, "changed": changed, "removed": removed} if changed or removed else stored
 
-    with run.part(title) as name:
+    async with run.part_async(title) as name:
+        for increase in await items_before_failure_async(name):
+            add(usage, increase)
         unit = Unit(name, call)
         outcome = await unit.run_async()
     if not unit.has_run and "changed" in outcome:
         _apply(state, outcome["changed"], outcome["removed"])
-    return outcome["result"]
+    for increase in () if unit.has_run else outcome.get("usage", ()):
+        add(usage, increase)
+    return outcome
 
 
 @contextlib.contextmanager

@@ -7,63 +7,80 @@ tools of an unfinished node.
 
 # mypy: disable-error-code="import-not-found, misc, no-any-return"
 
+import asyncio
 import contextlib
 import dataclasses
 import functools
 import itertools
 import sys
-import weakref
 from collections.abc import Callable, Iterator
 from typing import Any
-
-from langchain_core.language_models import BaseChatModel
-from langchain_core.runnables import RunnableLambda
-from langchain_core.tools import BaseTool
-from langgraph._internal._config import patch_configurable
-from langgraph._internal._constants import CONF, CONFIG_KEY_RUNTIME, CONFIG_KEY_SCRATCHPAD, RESUME, RETURN
-from langgraph.checkpoint.memory import InMemorySaver
-from langgraph.constants import TAG_HIDDEN
-from langgraph.errors import GraphInterrupt
-from langgraph.pregel import _loop, _runner
-from langgraph.pregel._messages import ensure_message_ids
-from langgraph.pregel._retry import _checkpoint_ns_for_parent_command, _should_retry_on
-from langgraph.store.memory import InMemoryStore
 
 from .._replay.current import Inside
 from ..checkpoint import RetryPolicy
 from ..context import current
-from ._langchain import (
-    FROM_TOOL,
-    RESPONSES_KEY,
-    Original,
-    catching_commands,
-    context_unchanged,
-    generate,
-    generate_async,
-    raise_command,
-    run_tool,
-    run_tool_async,
-    stream,
-    stream_again,
-    stream_events,
-)
-from ._langgraph_interrupts import answering
-from ._runs import Run, Unit, digest, label, refuse, wrap
-from ._shared_state import public_fields, unchanged
+from ._versions import importing, requiring
+
+PACKAGE: str = "langgraph"
+
+with importing(PACKAGE):
+    from langchain_core.language_models import BaseChatModel
+    from langchain_core.runnables import RunnableLambda
+    from langchain_core.runnables.config import set_config_context
+    from langchain_core.tools import BaseTool
+    from langgraph._internal._config import patch_configurable
+    from langgraph._internal._constants import (
+        CONF,
+        CONFIG_KEY_RUNTIME,
+        CONFIG_KEY_SCRATCHPAD,
+        CONFIG_KEY_STREAM,
+        RESUME,
+        RETURN,
+        TASKS,
+    )
+    from langgraph.constants import TAG_HIDDEN
+    from langgraph.errors import GraphInterrupt
+    from langgraph.pregel import _loop, _runner
+    from langgraph.pregel._messages import ensure_message_ids
+    from langgraph.pregel._retry import _checkpoint_ns_for_parent_command, _should_retry_on
+    from langgraph.pregel.protocol import StreamProtocol
+    from langgraph.store.memory import InMemoryStore
+
+    from ._langchain import (
+        FROM_TOOL,
+        Original,
+        catching_commands,
+        context_unchanged,
+        generate,
+        generate_async,
+        raise_command,
+        run_tool,
+        run_tool_async,
+        stream,
+        stream_events,
+    )
+    from ._langchain_outputs import OUTPUT, RESPONSES_KEY, count_again, has_output, stream_again, usage_in
+    from ._langgraph_interrupts import answering
+    from ._langgraph_threads import claim_thread, watch_savers
+    from ._recordings import Recording, items_before_failure, items_before_failure_async
+    from ._runs import Run, Unit, digest, diverge, label, refuse, wrap
+    from ._shared_state import public_fields, unchanged
 
 __all__ = ["gateway_model", "install"]
 
 RUN_KEY: str = "__amas_run"
+# An edge is a write to a channel whose name starts with one of these, and ends with the target.
+EDGE_PREFIXES: tuple[str, ...] = ("branch:to:", "join:")
+FINAL_STATES: tuple[str, ...] = ("done", "out_of_steps")
 _on_interrupt: Callable[[Any], object] | None = None
-# For each thread of an `InMemorySaver`: the task, the step and the lease that have written it.
-_thread_owners: "weakref.WeakKeyDictionary[Any, dict[str, tuple[str, ...]]]" = weakref.WeakKeyDictionary()
 
 
 def install(*, on_interrupt: Callable[[Any], object] | None = None) -> None:
     """`on_interrupt` gets the argument of `interrupt()` and returns its result. The default requests an approval."""
     global _on_interrupt
     _on_interrupt = on_interrupt
-    _wrap_framework()
+    with requiring(PACKAGE):
+        _wrap_framework()
 
 
 def gateway_model(name: str = "auto", **options: Any) -> BaseChatModel:
@@ -81,17 +98,20 @@ def gateway_model(name: str = "auto", **options: Any) -> BaseChatModel:
 def _wrap_framework() -> None:
     wrap(_loop.SyncPregelLoop, "__enter__", _enter)
     wrap(_loop.AsyncPregelLoop, "__aenter__", _enter_async)
-    wrap(_runner, "run_with_retry", _run_node)
-    wrap(_runner, "arun_with_retry", _run_node_async)
-    wrap(BaseTool, "run", run_tool)
-    wrap(BaseTool, "arun", run_tool_async)
-    wrap(BaseChatModel, "_generate_with_cache", generate)
-    wrap(BaseChatModel, "_agenerate_with_cache", generate_async)
+    wrap(_loop.SyncPregelLoop, "__exit__", _exit)
+    wrap(_loop.AsyncPregelLoop, "__aexit__", _exit_async)
+    wrap(_runner, "run_with_retry", _run_node, "task", "retry_policy")
+    wrap(_runner, "arun_with_retry", _run_node_async, "task", "retry_policy")
+    wrap(BaseTool, "run", run_tool, "tool_call_id")
+    wrap(BaseTool, "arun", run_tool_async, "tool_call_id")
+    wrap(BaseChatModel, "_generate_with_cache", generate, "messages", "run_manager")
+    wrap(BaseChatModel, "_agenerate_with_cache", generate_async, "messages", "run_manager")
     wrap(BaseChatModel, "stream", stream)
     wrap(BaseChatModel, "astream", stream)
     wrap(BaseChatModel, "_chat_model_stream_v3", stream_events)
     wrap(BaseChatModel, "_achat_model_stream_v3", stream_events)
     wrap(InMemoryStore, "_apply_put_ops", _write_to_memory)
+    watch_savers()
 
 
 def _write_to_memory(original: Original, store: Any, writes: object) -> Any:
@@ -104,11 +124,15 @@ class _GraphRun(Run):
     def __init__(self, loop: Any) -> None:
         super().__init__()
         self.channels: Any = loop.specs
+        self.nodes: Any = loop.nodes
+        # Only a node's function uses the cache, so that a replay has the same checkpoints whatever is cached by then.
+        self.cache: Any = loop.cache
+        loop.cache = None
         self.breakpoints: dict[str, Any] = {"before": loop.interrupt_before, "after": loop.interrupt_after}
         # The insides of the running nodes, by their paths. A `@task` belongs to the node that calls it.
         self.open_nodes: dict[object, Run] = {}
         if loop.checkpointer and not loop.is_nested:
-            self._claim_thread(loop.checkpointer, str(loop.config[CONF]["thread_id"]))
+            claim_thread(loop.checkpointer, str(loop.config[CONF]["thread_id"]))
         loop.interrupt_before = ()
         loop.interrupt_after = ()
         loop.config = patch_configurable(loop.config, {RUN_KEY: self})
@@ -122,18 +146,25 @@ class _GraphRun(Run):
         with Inside(self.branch):
             return self._submit(*args, **kwargs)
 
-    def _claim_thread(self, saver: Any, thread: str) -> None:
-        """A replay writes the thread again, so it must start as empty as it did at first."""
-        if not isinstance(saver, InMemorySaver):
-            refuse(f"a replay would write to the {type(saver).__name__} again; compile the graph without it")
-        owners = _thread_owners.setdefault(saver, {})
-        owner = (self.context.task_id, self.context.step_id, digest(self.context.api_key))
-        last = owners.get(thread, ())
-        if last != owner and saver.get_tuple({"configurable": {"thread_id": thread}}):
-            if last[:2] != owner[:2]:
-                refuse(f"the thread {thread!r} has state that is not durable; use ctx.task_id as the thread_id")
-            saver.delete_thread(thread)
-        owners[thread] = owner
+    def check_edges(self, name: str, step: int, writes: list[Any]) -> None:
+        """LangGraph ignores an edge to an unknown node, so the graph would end without its remaining nodes."""
+        for channel, value in writes:
+            if channel == TASKS and value.node not in self.nodes:
+                target = value.node
+            elif channel.startswith(EDGE_PREFIXES) and channel not in self.channels:
+                target = channel.rpartition(":")[2]
+            else:
+                continue
+            if not self._has_ended_at(f"{self.name} {step + 1} {label(target)}"):
+                diverge(f"the stored checkpoint {name!r} has an edge to the node {target!r}, which the graph lacks.")
+
+    def _has_ended_at(self, name: str) -> bool:
+        """A finished node that led to no other can be removed."""
+        entry = self.stored_part(name)
+        if not entry or "value" not in entry.content:
+            return False
+        channels = (channel for channel, _ in entry.content["value"]["writes"])
+        return not any(channel.startswith((TASKS, *EDGE_PREFIXES)) for channel in channels)
 
 
 def _enter(original: Original, loop: Any) -> Any:
@@ -149,6 +180,26 @@ async def _enter_async(original: Original, loop: Any) -> Any:
     return await original(loop)
 
 
+def _exit(original: Original, loop: Any, kind: type[BaseException] | None, *details: object) -> Any:
+    run = loop.config[CONF].get(RUN_KEY)
+    is_suppressed = original(loop, kind, *details)
+    if run and kind is GeneratorExit:
+        run.cancellation.store()
+    elif run and loop.status in FINAL_STATES:
+        run.end()
+    return is_suppressed
+
+
+async def _exit_async(original: Original, loop: Any, kind: type[BaseException] | None, *details: object) -> Any:
+    run = loop.config[CONF].get(RUN_KEY)
+    is_suppressed = await original(loop, kind, *details)
+    if run and kind in (GeneratorExit, asyncio.CancelledError):
+        await run.cancellation.store_async()
+    elif run and loop.status in FINAL_STATES:
+        await run.end_async()
+    return is_suppressed
+
+
 class _Node:
     """One execution of a node or a `@task`."""
 
@@ -158,11 +209,16 @@ class _Node:
         self._stream_writer: Callable[[object], None] = runtime.stream_writer
         self._events: list[object] = []
         self._responses: list[Any] = []
+        # All that the running node has streamed, in order.
+        self._output: list[Any] = []
+        self._subgraph_stream: Any = task.config[CONF].get(CONFIG_KEY_STREAM)
         changes = {
             CONFIG_KEY_SCRATCHPAD: scratchpad,
             CONFIG_KEY_RUNTIME: runtime.override(stream_writer=self._write_event),
             RESPONSES_KEY: self._responses,
         }
+        if self._subgraph_stream:
+            changes[CONFIG_KEY_STREAM] = StreamProtocol(self._write_chunk, self._subgraph_stream.modes)
         policies = task.retry_policy or default_policies or ()
         self.retry: RetryPolicy | None = _retry_of_tools(policies)
         others = [
@@ -170,6 +226,8 @@ class _Node:
         ]
         self.task: Any = dataclasses.replace(task, retry_policy=others, config=patch_configurable(task.config, changes))
         self._run: _GraphRun = task.config[CONF][RUN_KEY]
+        self.owner: Run = self._run.open_nodes.get(task.path[1], self._run)
+        self.cache: Any = self._run.cache if task.cache_key else None
 
     @contextlib.contextmanager
     def place(self) -> Iterator[str]:
@@ -178,7 +236,7 @@ class _Node:
         title = f"{task.config['metadata']['langgraph_step']} {label(task.name)}"
         if task.path[1:] != (label(task.name),):
             title += f" {digest(task.name, task.path)}"
-        with self._run.open_nodes.get(task.path[1], self._run).part(title) as name:
+        with self.owner.part(title) as name:
             self._pass_breakpoint("before", name)
             yield name
             self._pass_breakpoint("after", name)
@@ -192,6 +250,8 @@ class _Node:
     def recording(self) -> Iterator[dict[str, Any]]:
         """Yields the value of the checkpoint, which is complete at the end of the block."""
         self._run.open_nodes[self.task.path] = Run("task")
+        recording = Recording(OUTPUT)
+        self._output = recording.items
         try:
             with catching_commands() as outcome, context_unchanged(self.task.config), self._state_unchanged():
                 yield outcome
@@ -199,6 +259,7 @@ class _Node:
             refuse(f"the node {self.task.name!r} has raised an interrupt that is not durable; call interrupt()")
         finally:
             del self._run.open_nodes[self.task.path]
+        _check_approvals_reached(self.task.name)
         # Later nodes refer to messages by their IDs, which would otherwise be new in each replay.
         ensure_message_ids(self._run.channels, self.task.writes)
         outcome["writes"] = [list(write) for write in self.task.writes if write[0] != RESUME]
@@ -206,25 +267,54 @@ class _Node:
             outcome["responses"] = self._responses
         if self._events:
             outcome["events"] = self._events
+        outcome.update(usage_in(recording, without=self._responses))
+
+    def take_cached(self, found: dict[object, Any]) -> bool:
+        for writes in found.values():
+            self.task.writes.extend(writes)
+        return bool(found)
+
+    def cache_entries(self) -> dict[object, object]:
+        key = self.task.cache_key
+        return {(key.ns, key.key): (self.task.writes, key.ttl)}
 
     def _state_unchanged(self) -> contextlib.AbstractContextManager[None]:
         """The input shares its values with the channels, but a replay restores only what the node has written."""
         shared = {name: value for name, value in public_fields(self.task.input).items() if name in self._run.channels}
         return unchanged(shared, "the graph's state", lambda name: name in dict(self.task.writes))
 
-    def echo(self, outcome: dict[str, Any]) -> Any:
+    def echo(self, name: str, outcome: dict[str, Any]) -> Any:
         """A runnable that repeats a replayed node's output in the graph's streams."""
+        self._run.check_edges(name, self.task.config["metadata"]["langgraph_step"], outcome["writes"])
 
         def repeat(_: object) -> object:
             for event in outcome.get("events", ()):
                 self._stream_writer(event)
             for response in outcome.get("responses", ()):
-                stream_again(response)
+                # The reader may have stopped the run at a certain token.
+                stream_again(response, in_chunks=self._run.cancellation.is_stored)
+            count_again(outcome)
             return dict(outcome["writes"])
 
         return RunnableLambda(repeat)
 
+    def echo_unfinished(self, items: list[Any]) -> None:
+        """Repeats what the node had streamed when it raised or was cancelled."""
+        with set_config_context(self.task.config) as context:
+            for item in items:
+                if "event" in item:
+                    context.run(self._stream_writer, item["event"])
+                elif "chunk" in item and self._subgraph_stream:
+                    self._subgraph_stream(item["chunk"])
+                elif "response" in item and has_output(item["response"]):
+                    context.run(stream_again, item["response"], in_chunks=True, metadata=item["metadata"])
+
+    def _write_chunk(self, chunk: object) -> None:
+        self._output.append({"chunk": chunk})
+        self._subgraph_stream(chunk)
+
     def _write_event(self, event: object) -> None:
+        self._output.append({"event": event})
         self._events.append(event)
         self._stream_writer(event)
 
@@ -233,6 +323,18 @@ class _Node:
         self.task.writes.extend(map(tuple, outcome["writes"]))
         raise_command(outcome, _checkpoint_ns_for_parent_command(self.task.config[CONF]["checkpoint_ns"]))
         return dict(outcome["writes"]).get(RETURN)
+
+
+def _check_approvals_reached(node: str) -> None:
+    """Once the node is stored, no replay would act on the decision for which it has waited."""
+    attempt = current()._attempt
+    level = attempt.branch().level
+    with attempt.lease.lock:
+        marks = attempt.guard.path.marks() if attempt.guard.path.has_tracks(level) else []
+    inside = [mark for mark in marks if mark.name.startswith(level.prefix) and mark.is_required]
+    last = max(inside, key=lambda mark: (mark.sequence, mark.is_approval), default=None)
+    if last and last.is_approval and not last.is_reached and not last.is_unwinding:
+        diverge(f"it got to the end of the node {node!r} without reaching {last.describe()}.")
 
 
 def _retry_of_tools(policies: Any) -> RetryPolicy | None:
@@ -257,14 +359,19 @@ def _run_node(original: Original, task: Any, retry_policy: Any, *args: object, *
 
     def execute() -> object:
         with node.recording() as outcome:
-            original(node.task, None, *args, **kwargs)
+            if node.cache is None or not node.take_cached(node.cache.get(list(node.cache_entries()))):
+                original(node.task, None, *args, **kwargs)
+                if node.cache is not None:
+                    node.cache.set(node.cache_entries())
         return outcome
 
     with node.place() as name:
         unit = Unit(name, execute, retry=node.retry)
+        if items := items_before_failure(name):
+            node.echo_unfinished(items)
         outcome = unit.run()
     if not unit.has_run:
-        node.echo(outcome).invoke(task.input, task.config)
+        node.echo(name, outcome).invoke(task.input, task.config)
     return node.finish(outcome)
 
 
@@ -273,12 +380,19 @@ async def _run_node_async(original: Original, task: Any, retry_policy: Any, *arg
 
     async def execute() -> object:
         with node.recording() as outcome:
-            await original(node.task, None, *args, **kwargs)
+            if node.cache is None or not node.take_cached(await node.cache.aget(list(node.cache_entries()))):
+                await original(node.task, None, *args, **kwargs)
+                if node.cache is not None:
+                    await node.cache.aset(node.cache_entries())
         return outcome
 
     with node.place() as name:
         unit = Unit(name, execute, retry=node.retry)
+        await node.owner.stop_if_cancelled(name)
+        if items := await items_before_failure_async(name):
+            # Sync callbacks must not run on the event loop.
+            await asyncio.to_thread(node.echo_unfinished, items)
         outcome = await unit.run_async()
     if not unit.has_run:
-        await node.echo(outcome).ainvoke(task.input, task.config)
+        await node.echo(name, outcome).ainvoke(task.input, task.config)
     return node.finish(outcome)

@@ -11,20 +11,28 @@ import contextlib
 import copy
 import dataclasses
 import functools
+import itertools
 import json
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextvars import ContextVar
 from typing import Any
 
-import agents
-from agents.run import AgentRunner
-from agents.run_internal import run_loop, tool_execution
-
 from ..context import current
 from ..errors import NonRetryableError, RetryLater
-from . import _gateway, _objects
-from ._runs import Run, Unit, digest, label, refuse, wrap
-from ._shared_state import tool_step
+from ._versions import importing, requiring
+
+PACKAGE: str = "openai-agents"
+
+with importing(PACKAGE):
+    import agents
+    from agents.run import AgentRunner
+    from agents.run_internal import run_loop, tool_execution
+
+    from . import _gateway, _objects
+    from ._openai_sessions import DurableSession, watch_sessions
+    from ._recordings import Recording, items_before_failure_async, recordings_of
+    from ._runs import Run, Unit, digest, label, refuse, wrap
+    from ._shared_state import tool_step
 
 __all__ = ["install"]
 
@@ -38,6 +46,8 @@ DURABLE_TOOLS: tuple[type, ...] = (
     agents.ToolSearchTool,
     agents.WebSearchTool,
 )
+# With these the SDK ends a run by itself, for example if a stored turn calls a tool that no longer exists.
+FINAL_ERRORS: tuple[type[Exception], ...] = (agents.MaxTurnsExceeded, agents.ModelBehaviorError)
 _running: ContextVar["_AgentRun"] = ContextVar("amas_openai_agents_run")
 _uses_gateway: bool = True
 
@@ -46,31 +56,52 @@ def install(*, use_gateway: bool = True) -> None:
     """With `use_gateway`, an agent's model name is one of the cluster's, and the default is `ctx.model`."""
     global _uses_gateway
     _uses_gateway = use_gateway
-    _wrap_sdk()
+    with requiring(PACKAGE):
+        _wrap_sdk()
 
 
 @functools.cache
 def _wrap_sdk() -> None:
-    wrap(AgentRunner, "run", _run)
-    wrap(AgentRunner, "run_streamed", _run_streamed)
+    wrap(AgentRunner, "run", _run, "starting_agent", "input")
+    wrap(AgentRunner, "run_streamed", _run_streamed, "starting_agent", "input")
+    wrap(agents.run, "start_streaming", _start_streaming, "streamed_result")
     wrap(run_loop, "get_model", _get_model)
     wrap(run_loop, "get_all_tools", _get_tools)
     wrap(run_loop, "get_handoffs", _get_handoffs)
-    wrap(tool_execution, "_invoke_function_tool_with_metadata", _invoke_tool)
-    wrap(tool_execution._FunctionToolBatchExecutor, "_maybe_execute_tool_approval", _approve_tool)
-    wrap(agents.tool, "maybe_invoke_function_tool_failure_error_function", _describe_error)
+    wrap(tool_execution, "_invoke_function_tool_with_metadata", _invoke_tool, "function_tool", "context", "arguments")
+    wrap(tool_execution._FunctionToolBatchExecutor, "_maybe_execute_tool_approval", _approve_tool, "tool_call")
+    wrap(agents.tool, "maybe_invoke_function_tool_failure_error_function", _describe_error, "error")
+    wrap(agents.ItemHelpers, "_convert_tool_output", _text_of_output)
+    wrap(agents.Usage, "add", _record_usage, "other")
+    watch_sessions()
 
 
 class _AgentRun(Run):
     def __init__(self, name: str, *inputs: object) -> None:
         super().__init__()
         self.turn: int = 0
+        # By the `id` of a tool's output: the output, and the text that the model got for it in an earlier attempt.
+        self.texts: dict[int, tuple[object, str]] = {}
+        self._cancel_later: Callable[[], None] | None = None
         # `run_streamed` is not async, so the run's first checkpoint is awaited later.
         self.begun: asyncio.Task[None] = asyncio.create_task(self.begin_async(name, *inputs))
 
     def next_turn(self) -> str:
         self.turn += 1
+        if self._cancel_later:
+            self._cancel_later()
         return f"turn {self.turn}"
+
+    def cancel(self, original: Callable[[str], None], mode: str = "immediate") -> None:
+        """With `after_turn`, a replay stops after the same turn, however early or late the agent calls this."""
+        if mode == "immediate" or self.cancellation.is_awaited:
+            self.cancellation.has_arrived = True
+            original("immediate")
+        elif self.stored_part(f"{self.name} turn {self.turn + 1}"):
+            self._cancel_later = functools.partial(self.cancel, original, mode)
+        else:
+            self.cancellation.has_arrived = True
+            original(mode)
 
     def tool_title(self, tool: str, call_id: str, arguments: str) -> str:
         return f"{label(tool)} {digest(tool, self.turn, call_id, arguments)}"
@@ -89,26 +120,45 @@ def _durable_options(agent: Any, given: object, options: dict[str, Any]) -> Iter
         refuse("a run from a RunState is not durable; pass the input, and AMAS requests the approvals")
     if config.sandbox:
         refuse("the sandbox of the OpenAI Agents SDK is not durable; use function tools")
+    if getattr(config, "input_queue", None) is not None:
+        refuse("the input_queue of a run is not durable; receive the message with ctx.areceive, and start another run")
     if _uses_gateway and type(config.model_provider) is agents.MultiProvider:
         config.model_provider = _GatewayProvider()
     run = _AgentRun(agent.name, given, options.get("context"))
     session = options.get("session")
+    if session is not None:
+        session = DurableSession(session, run, run.begun)
     token = _running.set(run)
     try:
-        yield {**options, "run_config": config, "session": None if session is None else _Session(session, run)}
+        yield {**options, "run_config": config, "session": session}
     finally:
         _running.reset(token)
 
 
 async def _run(original: Original, runner: object, starting_agent: object, input: object, **options: Any) -> Any:
     with _durable_options(starting_agent, input, options) as durable:
-        await _running.get().begun
-        return await original(runner, starting_agent, input, **durable)
+        run = _running.get()
+        await run.begun
+        async with run.running(*FINAL_ERRORS):
+            return await original(runner, starting_agent, input, **durable)
 
 
 def _run_streamed(original: Original, runner: object, starting_agent: object, input: object, **options: Any) -> Any:
     with _durable_options(starting_agent, input, options) as durable:
-        return original(runner, starting_agent, input, **durable)
+        result = original(runner, starting_agent, input, **durable)
+        result.cancel = functools.partial(_running.get().cancel, result.cancel)
+        return result
+
+
+async def _start_streaming(original: Original, **options: Any) -> None:
+    async with _running.get().running(*FINAL_ERRORS, may_wait_at_end=False):
+        await original(**options)
+
+
+def _record_usage(original: Original, usage: Any, other: Any) -> None:
+    original(usage, other)
+    for recording in recordings_of(usage):
+        recording.items.append(copy.deepcopy(other))
 
 
 def _get_model(original: Original, *args: object) -> Any:
@@ -122,6 +172,8 @@ def _get_model(original: Original, *args: object) -> Any:
     durable.get_response = get_response
     durable.stream_response = lambda *args, **kwargs: _stream(run, lambda: model.stream_response(*args, **kwargs))
     durable._cleanup_on_run_end = model._cleanup_on_run_end
+    # A replayed turn sends no request that could report it.
+    durable._reports_dispatch = lambda **_: False
     return durable
 
 
@@ -130,18 +182,25 @@ async def _stream(run: _AgentRun, open_stream: Callable[[], AsyncIterator[Any]])
     live: asyncio.Queue[Any] = asyncio.Queue()
 
     async def read() -> list[Any]:
-        stored = []
+        stored = Recording().items
         previous = None
         has_ended = False
         async for event in open_stream():
-            has_ended |= event.type in ("response.completed", "response.incomplete")
+            has_ended |= not _is_partial(event)
             if not has_ended:
                 live.put_nowait(event)
             stored.append(_difference(previous, event))
             previous = event
         return stored
 
-    turn = asyncio.create_task(run.step(run.next_turn(), read))
+    async def take_turn(title: str) -> Any:
+        async with run.part_async(title) as name:
+            # The agent may have cancelled the turn because of these events.
+            for event in itertools.takewhile(_is_partial, _events(await items_before_failure_async(name))):
+                live.put_nowait(event)
+            return await Unit(name, read).run_async()
+
+    turn = asyncio.create_task(take_turn(run.next_turn()))
     turn.add_done_callback(lambda _: live.put_nowait(None))
     sent = 0
     try:
@@ -149,12 +208,24 @@ async def _stream(run: _AgentRun, open_stream: Callable[[], AsyncIterator[Any]])
             sent += 1
             yield event
     finally:
-        turn.cancel()
-    events: list[Any] = []
-    for stored in turn.result():
-        events.append(events[-1].model_copy(update=stored) if isinstance(stored, dict) else stored)
-    for event in events[sent:]:
+        if turn.cancel():
+            # The cancellation must be stored before the agent goes on.
+            await asyncio.wait([turn])
+    for event in _events(turn.result())[sent:]:
         yield event
+        # The reader gets each event before the run goes on, as with a live stream.
+        await asyncio.sleep(0)
+
+
+def _is_partial(event: Any) -> bool:
+    return event.type not in ("response.completed", "response.incomplete")
+
+
+def _events(differences: list[Any]) -> list[Any]:
+    events: list[Any] = []
+    for stored in differences:
+        events.append(events[-1].model_copy(update=stored) if isinstance(stored, dict) else stored)
+    return events
 
 
 def _difference(previous: Any, event: Any) -> Any:
@@ -175,20 +246,34 @@ async def _get_tools(original: Original, *args: object) -> Any:
     return tools
 
 
-async def _invoke_tool(original: Original, *, function_tool: Any, context: Any, arguments: str) -> Any:
+async def _invoke_tool(
+    original: Original, *, function_tool: Any, context: Any, arguments: str, **options: object
+) -> Any:
     async def invoke() -> Any:
-        result = await original(function_tool=function_tool, context=context, arguments=arguments)
+        result = await original(function_tool=function_tool, context=context, arguments=arguments, **options)
         try:
-            _objects.dump(result.output)
+            if _objects.TAG in json.dumps(_objects.dump(result.output)):
+                # The text of an object changes when its class gains a field, and may be the input of the next run.
+                return {"result": result, "text": str(result.output)}
         except TypeError:
             if function_tool.output_json_schema is None:
                 # This is all that the model gets of such an object.
-                return dataclasses.replace(result, output=str(result.output))
-        return result
+                result = dataclasses.replace(result, output=str(result.output))
+        return {"result": result}
 
     run = _running.get()
     title = run.tool_title(function_tool.name, context.tool_call_id, arguments)
-    return await tool_step(run, title, invoke, context.context)
+    outcome = await tool_step(run, title, invoke, context.context, context.usage, agents.Usage.add)
+    result = outcome["result"]
+    if "text" in outcome:
+        run.texts[id(result.output)] = result.output, outcome["text"]
+    return result
+
+
+def _text_of_output(original: Original, output: object) -> Any:
+    converted = original(output)
+    run = _running.get(None)
+    return run.texts[id(output)][1] if run and id(output) in run.texts and isinstance(converted, str) else converted
 
 
 async def _describe_error(original: Original, *, error: BaseException, **options: object) -> Any:
@@ -208,7 +293,7 @@ async def _approve_tool(original: Original, executor: Any, **options: Any) -> An
     with contextlib.suppress(ValueError):
         arguments = json.loads(arguments)
     title = run.tool_title(call.name, call.call_id, call.arguments)
-    if rejection := run.rejection_of_tool(f"{title} approval", call.name, {"arguments": arguments}):
+    if rejection := await run.rejection_of_tool(f"{title} approval", call.name, {"arguments": arguments}):
         executor.context_wrapper.reject_tool(result.run_item, rejection_message=rejection)
     else:
         executor.context_wrapper.approve_tool(result.run_item)
@@ -225,53 +310,15 @@ def _durable_handoff(run: _AgentRun, handoff: Any) -> Any:
         refuse(problem)
 
     async def invoke(context: Any, arguments: str) -> Any:
-        async def notify() -> None:
+        async def notify() -> dict[str, object]:
             if await handoff.on_invoke_handoff(context, arguments) is not target:
                 refuse(problem)
+            return {"result": None}
 
-        await tool_step(run, run.tool_title(handoff.tool_name, "", arguments), notify, context.context)
+        title = run.tool_title(handoff.tool_name, "", arguments)
+        await tool_step(run, title, notify, context.context, context.usage, agents.Usage.add)
         return target
 
     durable = copy.copy(handoff)
     durable.on_invoke_handoff = invoke
     return durable
-
-
-class _Session:
-    """Otherwise a replay would read its own earlier messages as history, and add them again."""
-
-    def __init__(self, session: Any, run: _AgentRun) -> None:
-        if hasattr(session, "run_compaction") or agents.memory.session._session_accepts_wrapper(session):
-            refuse(f"a {type(session).__name__} is not durable; pass the history as the run's input")
-        self.session_id: str = getattr(session, "session_id", "")
-        self.session_settings: object = getattr(session, "session_settings", None)
-        self._session: Any = session
-        self._run: _AgentRun = run
-
-    async def get_items(self, limit: int | None = None) -> Any:
-        await self._run.begun
-        return await self._run.step("session read", lambda: self._session.get_items(limit))
-
-    async def add_items(self, items: list[Any]) -> None:
-        await self._run.begun
-        before = await self._run.step("session state", self._state)
-        with self._run.part("session write") as name:
-            unit = Unit(name, lambda: self._add_once(items, before))
-            await unit.run_async()
-        # A session in memory has lost what an earlier attempt added.
-        if not unit.has_run and await self._state() == before:
-            await self._session.add_items(items)
-
-    async def pop_item(self) -> None:
-        refuse("removing items from a session during a run is not durable")
-
-    async def clear_session(self) -> None:
-        await self.pop_item()
-
-    async def _state(self) -> str:
-        return digest(json.dumps(await self._session.get_items(), sort_keys=True, default=str))
-
-    async def _add_once(self, items: list[Any], before: str) -> None:
-        """A worker may have died between this write and its checkpoint."""
-        if await self._state() == before or await self._session.get_items(len(items)) != items:
-            await self._session.add_items(items)

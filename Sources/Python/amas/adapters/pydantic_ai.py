@@ -6,30 +6,39 @@ import functools
 import uuid
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
+from decimal import Decimal
 from typing import Any
-
-from pydantic_ai import DeferredToolRequests, DeferredToolResults, RunContext, TextPart, ToolDenied, UserPromptPart
-from pydantic_ai.durable_exec import (
-    JSON_CODEC,
-    BaseDurabilityCapability,
-    CapabilityOperationId,
-    DurabilityEngineSpec,
-    DurableOperationId,
-    EventStreamHandlerId,
-    JournalCallableOperationBackend,
-    ModelRequestId,
-    RoleBasedOperationConfig,
-    ToolsetCallToolId,
-    conversation_id_from_run_id,
-)
-from pydantic_ai.models import Model
-from pydantic_ai.tool_manager import ToolManager
-from pydantic_ai.toolsets import AbstractToolset
 
 from ..context import current
 from ..errors import Interrupted, NonRetryableError
-from ._runs import Run, Unit, digest, is_in_agent, label, refuse, wrap
-from ._shared_state import tool_step
+from ._versions import importing, requiring
+
+PACKAGE: str = "pydantic-ai-slim"
+
+with importing(PACKAGE):
+    from pydantic_ai import DeferredToolRequests, DeferredToolResults, RunContext, TextPart, ToolDenied, UserPromptPart
+    from pydantic_ai.durable_exec import (
+        JSON_CODEC,
+        BaseDurabilityCapability,
+        CapabilityOperationId,
+        DurabilityEngineSpec,
+        DurableOperationId,
+        EventStreamHandlerId,
+        JournalCallableOperationBackend,
+        ModelRequestId,
+        RoleBasedOperationConfig,
+        ToolsetCallToolId,
+        conversation_id_from_run_id,
+    )
+    from pydantic_ai.exceptions import UnexpectedModelBehavior, UsageLimitExceeded
+    from pydantic_ai.models import Model
+    from pydantic_ai.tool_manager import ToolManager
+    from pydantic_ai.toolsets import AbstractToolset
+    from pydantic_ai.usage import RunUsage
+
+    from ._recordings import record
+    from ._runs import Run, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
+    from ._shared_state import tool_step
 
 __all__ = ["Durability", "gateway_model"]
 
@@ -46,7 +55,7 @@ def gateway_model(name: str = "auto") -> Model:
 
     from ._gateway import openai_client
 
-    _guard_tools()
+    _wrap_framework()
     model = OpenAIChatModel(name, provider=OpenAIProvider(openai_client=openai_client()))
     setattr(model, IS_GATEWAY, True)
     return model
@@ -71,7 +80,7 @@ class Durability(BaseDurabilityCapability[Any]):
         return is_in_agent()
 
     def for_agent(self, agent: Any) -> Any:
-        _guard_tools()
+        _wrap_framework()
         if not agent.name:
             self.name: str = self.name or "agent"
         return super().for_agent(agent)
@@ -103,7 +112,8 @@ class Durability(BaseDurabilityCapability[Any]):
         outer = _running.get()
         _running.set((run, self))
         try:
-            return await super().wrap_run(ctx, handler=handler)
+            async with run.running(UnexpectedModelBehavior, UsageLimitExceeded):
+                return await super().wrap_run(ctx, handler=handler)
         finally:
             _running.set(outer)
 
@@ -119,7 +129,8 @@ class Durability(BaseDurabilityCapability[Any]):
         results = DeferredToolResults()
         for call in requests.approvals:
             title = _tool_title(call.tool_name, ctx.run_step, call.tool_call_id)
-            rejection = run.rejection_of_tool(f"{title} approval", call.tool_name, {"arguments": call.args_as_dict()})
+            details = {"arguments": call.args_as_dict()}
+            rejection = await run.rejection_of_tool(f"{title} approval", call.tool_name, details)
             results.approvals[call.tool_call_id] = ToolDenied(rejection) if rejection else True
         return results
 
@@ -159,10 +170,18 @@ class _Backend(JournalCallableOperationBackend[Any]):
         if ctx is None:
             return await run.step(title, body)
         if isinstance(operation_id, ToolsetCallToolId):
-            return await tool_step(run, _tool_title(cache_key[0], ctx.run_step, ctx.tool_call_id), body, ctx.deps)
+            title = _tool_title(cache_key[0], ctx.run_step, ctx.tool_call_id)
+            return await _call_tool(run, title, body, ctx)
         if isinstance(operation_id, ModelRequestId):
             title = "turn"
         return await run.step(f"{title} {digest(ctx.tool_call_id) if ctx.tool_call_id else ctx.run_step}", body)
+
+
+async def _call_tool(run: Run, title: str, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
+    async def call() -> dict[str, object]:
+        return {"result": await body()}
+
+    return (await tool_step(run, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
 
 
 def _run_of(durability: Durability) -> Run | None:
@@ -188,12 +207,37 @@ def _refuse_custom_toolset(toolset: AbstractToolset[Any]) -> None:
 
 
 @functools.cache
-def _guard_tools() -> None:
-    def execute(original: Callable[..., object], manager: Any, /, *args: object, **kwargs: object) -> object:
-        if _running.get() and not Durability.from_run_context(manager.ctx):
-            refuse("the tools of a sub-agent are not durable; give it capabilities=[Durability()] too")
-        if hasattr(manager.ctx.model, IS_GATEWAY) and not Durability.from_run_context(manager.ctx):
-            refuse("the agent's tools are not durable; give it capabilities=[Durability()]")
-        return original(manager, *args, **kwargs)
+def _wrap_framework() -> None:
+    with requiring(PACKAGE):
+        wrap(ToolManager, "_raw_execute", _execute_tool, "validated")
+        wrap(RunUsage, "__setattr__", _record_counter)
+        wrap(RunUsage, "incr", _record_details, "incr_usage")
 
-    wrap(ToolManager, "_raw_execute", execute)
+
+async def _execute_tool(original: Callable[..., Any], manager: Any, validated: Any, **options: object) -> Any:
+    is_durable = bool(Durability.from_run_context(manager.ctx))
+    if _running.get() and not is_durable:
+        refuse("the tools of a sub-agent are not durable; give it capabilities=[Durability()] too")
+    if hasattr(manager.ctx.model, IS_GATEWAY) and not is_durable:
+        refuse("the agent's tools are not durable; give it capabilities=[Durability()]")
+    if not is_durable or validated.tool.tool_def.durable is False:
+        await before_unrecorded_tool(validated.call.tool_name)
+    return await original(manager, validated, **options)
+
+
+def _record_counter(original: Callable[..., None], usage: Any, name: str, value: Any) -> None:
+    """Parallel sub-agents share their run's usage, so its difference after a tool would include the other tools'."""
+    earlier = getattr(usage, name, None)
+    original(usage, name, value)
+    if isinstance(value, int | float | Decimal) and value != earlier:
+        record(usage, {name: value - (earlier or 0)})
+
+
+def _record_details(original: Callable[..., None], usage: Any, incr_usage: Any) -> None:
+    original(usage, incr_usage)
+    if incr_usage.details:
+        record(usage, {"details": dict(incr_usage.details)})
+
+
+def _add_usage(usage: Any, increase: dict[str, Any]) -> None:
+    usage.incr(RunUsage(**increase))

@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.divergence import ADVICE
+from .._replay.history import ATTACHMENT_PREFIX
 from .._values.encoding import encode
 from ._cluster import MemoryCluster
 from ._task import Json, MemoryTask
@@ -27,7 +28,7 @@ class InterruptingTransport(MemoryTransport):
 
     def store(self, task: MemoryTask, request: Json, content: Json) -> None:
         super().store(task, request, content)
-        if "pending" not in content and not self._only_at_end:
+        if "pending" not in content and not request["name"].startswith(ATTACHMENT_PREFIX) and not self._only_at_end:
             self._interrupt(task, self._skipped(task, f"it stored {request['name']!r}", is_final=False))
 
     def complete(self, task: MemoryTask, request: Json) -> None:
