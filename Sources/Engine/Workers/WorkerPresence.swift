@@ -61,7 +61,8 @@ package final class WorkerPresence: Sendable {
     ) -> Bool {
         workers(tenant: tenant).contains { worker in
             worker.queues.contains(queue) && agent.flatMap { worker.agents?.contains($0) } != false
-                && (version.isEmpty || worker.version == version) && (!withDryReplay || worker.supportsDryReplay == true)
+                && (version.isEmpty || worker.version == version)
+                && (!withDryReplay || worker.supportsDryReplay == true)
         }
     }
 
@@ -77,7 +78,8 @@ package final class WorkerPresence: Sendable {
         let deadline = ContinuousClock.now + Self.interval * 1.25
         repeat {
             if serves(queue, agent: agent, version: version, withDryReplay: withDryReplay, tenant: tenant)
-                || cluster.state.leasedReplays.contains(where: isHeld) || cluster.state.leasedJobs.contains(where: isHeld)
+                || cluster.state.leasedReplays.contains(where: isHeld)
+                || cluster.state.leasedJobs.contains(where: isHeld)
             {
                 return true
             }

@@ -20,7 +20,8 @@ extension WorkRoutes {
 
     func complete(_ call: Call) async throws(Problem) -> Answer {
         let known = [
-            "lease", "result", "summary", "output", "quality", "error", "approval", "release", "wait", "lines", "replay",
+            "lease", "result", "summary", "output", "quality", "error", "approval", "release", "wait", "lines",
+            "replay",
         ]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["result"])
         var fields = BodyFields(body)
@@ -56,7 +57,8 @@ extension WorkRoutes {
         let isResult = ["result", "summary", "output", "quality"].contains { body[$0] != nil }
         let others = ["error", "approval", "release", "wait", "replay"].filter { body[$0] != nil }
         guard others.count + (isResult ? 1 : 0) == 1 else {
-            throw .invalid(others.first ?? "result", "give exactly one of result, error, approval, wait, release and replay")
+            throw .invalid(
+                others.first ?? "result", "give exactly one of result, error, approval, wait, release and replay")
         }
         if let replay = body["replay"] { return try replayOutcome(replay) }
         if let error = body["error"] { return try failure(error) }

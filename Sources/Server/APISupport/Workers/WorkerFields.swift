@@ -6,10 +6,9 @@ import SwiftProtobuf
 import Workers
 
 extension BodyFields {
-    /// The field `version`.
-    package mutating func workerVersion() -> String? {
-        guard let version = text("version", WorkerVersion.bytes) else { return nil }
-        if !WorkerVersion.isValid(version) { refuse("version", "must be \(WorkerVersion.expectation)") }
+    package mutating func workerVersion(_ field: String = "version") -> String? {
+        guard let version = text(field, WorkerVersion.bytes) else { return nil }
+        if !WorkerVersion.isValid(version) { refuse(field, "must be \(WorkerVersion.expectation)") }
         return version
     }
 

@@ -20,7 +20,8 @@ extension GatewayRoutes {
         guard case .lease(let id, _) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
         else { return try await respond(nil) }
         // The step may have got another lease while the body arrived.
-        guard let token = LeaseToken(authorization: call.modelCredential), let job = token.readableJob(in: cluster.state)
+        guard let token = LeaseToken(authorization: call.modelCredential),
+            let job = token.readableJob(in: cluster.state)
         else { throw Problem(WorkerError.modelCallClosed) }
         guard replay.applies(to: job) else {
             if job.isDryReplay { throw Problem(WorkerError.dryReplay) }

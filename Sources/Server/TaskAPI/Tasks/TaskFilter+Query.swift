@@ -26,7 +26,9 @@ extension TaskFilter {
         .init("created_by", "User who created the task.", Schemas.string),
         .init("team", "The task's team.", Schemas.string),
         .init("agent", "An agent in the task's plan.", Schemas.string),
-        .init("queue", "The queue of a worker step.", Schemas.text(matching: "^\(QueueName.pattern)$", example: "billing")),
+        .init(
+            "queue", "The queue of a worker step.", Schemas.text(matching: "^\(QueueName.pattern)$", example: "billing")
+        ),
         .init("version", "The version to which a step is pinned.", Schemas.workerVersion),
         .init("priority", "The task's priority.", ["type": "integer", "minimum": 1, "maximum": 10]),
         .init("created_after", "Created at this time or later.", Schemas.time),
@@ -50,7 +52,9 @@ extension TaskFilter {
         team = reader.query["team"]
         agent = reader.query["agent"]
         let queue = reader.read("queue", "must be \(QueueName.expectation)") { QueueName.isValid($0) ? $0 : nil }
-        let version = reader.read("version", "must be \(WorkerVersion.expectation)") { WorkerVersion.isValid($0) ? $0 : nil }
+        let version = reader.read("version", "must be \(WorkerVersion.expectation)") {
+            WorkerVersion.isValid($0) ? $0 : nil
+        }
         worker = WorkerFilter(queue: queue, version: version, tenant: tenant, in: state)
         priority = reader.read("priority", "must be a whole number from 1 to 10") { text in
             UInt32(digits: text).flatMap { 1...10 ~= $0 ? $0 : nil }

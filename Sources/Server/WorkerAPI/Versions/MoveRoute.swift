@@ -20,6 +20,8 @@ package struct MoveRoute: RouteGroup, RequestHandler {
     private struct Request {
         let version: String
         let step: String?
+        let queue: String?
+        let fromVersion: String?
         let isForced: Bool
         let isDryRun: Bool
     }
@@ -67,10 +69,12 @@ package struct MoveRoute: RouteGroup, RequestHandler {
     }
 
     private func handle(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["version", "step", "force", "dry_run"])
+        var fields = try fields(of: call, known: ["version", "step", "queue", "from_version", "force", "dry_run"])
         fields.require("version")
         let request = Request(
             version: fields.workerVersion() ?? "", step: fields.text("step", 1...limits.stepIDBytes),
+            queue: fields.text("queue", 1...Limits.version1.identifierBytes),
+            fromVersion: fields.workerVersion("from_version"),
             isForced: fields.flag("force") ?? false, isDryRun: fields.flag("dry_run") ?? false)
         try fields.check()
         do throws(Problem) {
@@ -118,9 +122,14 @@ package struct MoveRoute: RouteGroup, RequestHandler {
         let open = state.steps(of: key).filter { !$0.plan.queue.isEmpty && $0.status?.isSettled != true }
         guard !open.isEmpty else { throw Problem(.wrongState, "the task has no unfinished step for a worker") }
         let active = state.activeWorkerSteps(of: task)
-        let chosen = open.filter { request.step == nil ? active.contains($0.ordinal) : $0.plan.id == request.step }
-        guard !chosen.isEmpty else {
+        let candidates = open.filter { request.step == nil ? active.contains($0.ordinal) : $0.plan.id == request.step }
+        guard !candidates.isEmpty else {
             throw .invalid("step", "must be an unfinished worker step: \(open.map(\.plan.id).joined(separator: ", "))")
+        }
+        let chosen = candidates.filter { step in
+            let version = task.record.binding(ofStep: step.ordinal)?.version
+            return (request.queue == nil || request.queue == step.plan.queue)
+                && (request.fromVersion == nil || request.fromVersion == version)
         }
         let access = QueueAccess(call.caller, in: state)
         for step in chosen {
