@@ -51,7 +51,8 @@ struct UsageCommand: ParsableCommand {
 
     struct Summary: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Sum up calls, tokens and cost.")
-        @Option(name: .long, help: "user, key, team, model, provider, agent, version, tag, status, minute, hour or day.")
+        @Option(
+            name: .long, help: "user, key, team, model, provider, agent, version, tag, status, minute, hour or day.")
         var groupBy = "user"
         @OptionGroup var selection: Selection
         @OptionGroup var options: ClientOptions

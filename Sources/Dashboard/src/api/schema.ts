@@ -1977,6 +1977,8 @@ export interface Schemas {
   "TaskMove": {
     "dry_run"?: boolean;
     "force"?: boolean;
+    "from_version"?: string;
+    "queue"?: string;
     "step"?: string;
     "version": string;
   };
