@@ -1,7 +1,9 @@
 """The model loop when its node is killed."""
 
+from client import Amas
 from harness import eventually
 from harness.provider import INPUT_PRICE, OUTPUT_PRICE, Script
+from sdk_server import SDKServer
 
 
 def assert_paid_once(task: dict, script: Script) -> None:
@@ -58,3 +60,15 @@ def test_an_interrupted_read_only_call_is_repeated(amas, server, kill):
     task = run.ended()
     assert (len(server.calls), run.script.results) == (2, [("read", False)])
     assert_paid_once(task, run.script)
+
+
+def test_a_waiting_step_keeps_its_prompt(amas: Amas, server: SDKServer) -> None:
+    name = amas.register(server)
+    run = amas.run(name, [(f"{name}__write", {})])
+    approval = run.approval()
+    agent = run.read()["task_type"]
+    amas.api("PATCH", f"/agents/{agent}", {"prompt": f"{agent} with an edit"})
+    run.decide("approve", approval["request"])
+    run.ended()
+    before, after = run.script.requests
+    assert after["messages"][0] == before["messages"][0] and agent in str(before["messages"][0])

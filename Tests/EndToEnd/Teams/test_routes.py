@@ -28,6 +28,8 @@ TASK_PARAMETERS = {
 TEAM_PARAMETERS = TASK_PARAMETERS | {"agent_id", "queue", "integration_id", "server_name", "team"}
 BODIES = {
     "change_queue": {"max_per_minute": 1},
+    "deploy_queue": {"version": "v1", "force": True},
+    "move_task": {"version": "v1", "force": True},
     "give_feedback": {"score": 1},
     "replace_secret": {"value": "v", "host": "example.org"},
 }
@@ -107,7 +109,7 @@ class World:
             owner.submit(self.name, title=MARKER, plan=plan),
             owner.submit(self.name, title=MARKER),
         ]
-        owner.claim(self.name, 30, worker=self.name)
+        owner.claim(self.name, 30, worker=self.name, version=self.name)
         return tasks
 
     def requests(self):
@@ -117,6 +119,8 @@ class World:
             "created_by": self.owner.name,
             "team": self.owner.team,
             "q": MARKER,
+            "queue": self.name,
+            "version": self.name,
             "integration": self.name,
         }
         for template, methods in self.cluster.send("GET", "/openapi.json").json["paths"].items():
@@ -173,7 +177,7 @@ def test_no_route_shows_or_changes_the_objects_of_another_user(world):
         "notifications",
         "integration_events",
     }
-    assert {f"list_{name}" for name in lists} | {"read_graph", "read_task"} <= showing
+    assert {f"list_{name}" for name in lists} | {"read_graph", "read_task", "export_task"} <= showing
 
 
 def test_counts_leave_out_hidden_tasks(world):

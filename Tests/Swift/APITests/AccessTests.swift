@@ -108,6 +108,9 @@ struct AccessTests {
                     if case .needsForTask = route.access {
                         isExpected = isAllowed && (isOwn || Self.reachingAllTasks.contains(role))
                     }
+                    if route.operation == "export_task" {
+                        isExpected = isExpected && Self.permissions(of: role).contains(.workQueues)
+                    }
                     if route.operation == "read_stream" {
                         // A stream is content, which needs the right to control or approve its task.
                         let controls = !Self.permissions(of: role).isDisjoint(with: [

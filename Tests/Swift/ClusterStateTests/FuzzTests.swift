@@ -42,14 +42,23 @@ struct FuzzTests {
         try run(seed: seed, entries: 12_500 * Fuzz.factor, checkingEach: 500, restoringEach: 2_500)
     }
 
-    @Test("tasks that wait, get messages and start children keep every invariant", arguments: Fuzz.seeds(1...4))
-    func waits(seed: UInt64) throws {
+    @Test(
+        "tasks that wait, get messages and start children keep every invariant, also through the upgrade to worker versions",
+        arguments: Fuzz.seeds(1...4), [false, true])
+    func waits(seed: UInt64, upgrades: Bool) throws {
         var generator = CommandGenerator(seed: seed)
         var random = SeededGenerator(seed: seed &+ 1)
         var cluster = try Cluster.withJournal(settings: .with { $0.tasksPerUser = seed.isMultiple(of: 2) ? 3 : 0 })
         try cluster.request(.defining("careful", graceSeconds: 30))
         var outcomes: Set<WaitOutcomeCode> = []
         for step in 0..<1_000 * Fuzz.factor {
+            if upgrades, step == 300 {
+                let version = ClusterState.workerVersionsSince
+                for node: UInt64 in 1...2 { try cluster.join(node, version: version) }
+                #expect(try cluster.propose(.setMachineVersion(.with { $0.version = version })).rejection == nil)
+            }
+            let hasVersions = cluster.state.supportsWorkerVersions
+            if hasVersions, random.chance(15) { try cluster.propose(generator.versionCommand(cluster.state)) }
             let state = cluster.state
             let job = Array(state.leasedJobs).randomElement(using: &random)
             let live = state.tasks(tenant: "default", limit: .max) { !$0.status.isTerminal }.tasks
@@ -63,7 +72,11 @@ struct FuzzTests {
                     spec.budgetMicroUsd = 50
                 }
             case 0..<30: try cluster.request(generator.workerCommand(state))
-            case 30..<40: _ = try cluster.claim("q\(random.below(2))") { $0.isProtocolTwo = true }
+            case 30..<40:
+                _ = try cluster.claim("q\(random.below(2))") { claim in
+                    claim.isProtocolTwo = true
+                    claim.version = hasVersions ? generator.workerVersion() : ""
+                }
             case 40..<46: try cluster.cancel(task?.key.id ?? "none")
             case 46..<49: try cluster.decide(task?.key.id ?? "none", random.chance(50))
             case 49..<58:

@@ -96,6 +96,23 @@ struct ResumeTests {
                 && cluster.state.steps(of: key("a"))[0].record?.result.length == 7)
     }
 
+    @Test("a resume keeps the version unless it names one, and takes the current prompt", arguments: [false, true])
+    func version(isEvicted: Bool) throws {
+        var cluster = try Cluster.withVersions()
+        try cluster.submitToWorkers("a")
+        try cluster.fail(try cluster.lease(version: "v1"))
+        try cluster.setPrompt("second")
+        try cluster.request(.deploying("v2"))
+        if isEvicted { try restore(try resumeEvicted(&cluster), in: &cluster) } else { try cluster.resume("a") }
+        #expect(try cluster.claim(version: "v2") == nil && cluster.keptPrompts == 0)
+        try cluster.fail(try cluster.lease(version: "v1"))
+        #expect(try cluster.prompt(of: "a") == "second")
+        try cluster.resume("a") { $0.resumption.version = "v3" }
+        try cluster.fail(try cluster.lease(version: "v3"))
+        try cluster.execute("a")
+        #expect(try cluster.drain(version: "v2") == ["a"])
+    }
+
     @Test("a task whose restore fails can be resumed again")
     func failedRestore() throws {
         var cluster = try failed()

@@ -17,7 +17,7 @@ extension Cluster {
                     ($0.queues, $0.worker, $0.timeoutMilliseconds, $0.leaseSha256) = ([queue], "w", 3_000, [digest])
                     change(&$0)
                 }))
-        return StateHash(bytes: digest).flatMap(state.job).map { job in
+        return StateHash(bytes: digest).flatMap(state.readableJob).map { job in
             .with { ($0.taskID, $0.step, $0.leaseSha256) = (job.task.key.id, job.record.step, digest) }
         }
     }

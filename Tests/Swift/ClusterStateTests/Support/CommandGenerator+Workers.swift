@@ -19,6 +19,7 @@ extension CommandGenerator {
     /// Workers claim, store checkpoints, request approvals, report and die. Executors store checkpoints too.
     mutating func workerCommand(_ state: ClusterState) -> Command.OneOf_Body {
         let job = Array(state.leasedJobs).randomElement(using: &random)
+        if state.supportsWorkerVersions, random.chance(12) { return versionCommand(state) }
         if state.supportsTeams, random.chance(12) { return sharingCommand(state) }
         if state.keepsJournal, random.chance(15) { return waitCommand(state, job) }
         if state.keepsJournal, random.chance(25), let command = journalCommand(state, job) { return command }
@@ -29,6 +30,10 @@ extension CommandGenerator {
             claim.leaseSha256 = (0..<random.below(4)).map { _ in lease(random.below(200)) }
             claim.isProtocolTwo = state.keepsJournal && random.chance(70)
             if state.supportsTeams { claim.grant = Grant(user: anyUser(state)) }
+            if state.supportsWorkerVersions {
+                claim.version = workerVersion()
+                claim.supportsDryReplay = random.chance(80)
+            }
             return .jobsClaimed(claim)
         }
         var holder = StepHolder()
@@ -105,6 +110,7 @@ extension CommandGenerator {
             let failed = state.tasks(tenant: "default", limit: 1) { $0.record.isResumable }.tasks.first
             if let failed, random.chance(70) { command.taskID = failed.key.id }
             command.resumption.from = random.chance(30) ? name : ""
+            if state.supportsWorkerVersions { command.resumption.version = workerVersion() }
             return .executeTask(command)
         }
         let holder = StepHolder.with {
@@ -131,7 +137,7 @@ extension CommandGenerator {
         }
     }
 
-    private mutating func modelCall(under holder: StepHolder, request: String) -> Command.OneOf_Body {
+    mutating func modelCall(under holder: StepHolder, request: String) -> Command.OneOf_Body {
         var caller = ModelCaller()
         caller.leaseSha256 = holder.leaseSha256
         caller.callID = "call \(random.below(3))"
