@@ -25,7 +25,10 @@ class Deployment:
         self.run = self.environment.submit("agent")
         return self.run
 
-    def deploy(self, agent):
+    def deploy(self, agent, version=None):
+        """The check does not rely on a new version, so most tests keep the old one."""
+        if version:
+            self.environment._worker.version = version
         self.environment.add(agent, "agent")
 
     def do(self, ctx, *names):
@@ -264,6 +267,110 @@ def test_the_loser_of_a_race_does_nothing_new_in_a_replay(deployment):
     run = deployment.start(agent)
     run.send("go", 1)
     assert (run.status, deployment.effects) == ("completed", [])
+
+
+def test_a_fallback_for_a_stored_error_stays_on_the_path(deployment):
+    def old(ctx):
+        try:
+            ctx.step("card", int, "declined")
+        except ValueError:
+            deployment.script("bank", "approval ok")(ctx)
+
+    def new(ctx):
+        with contextlib.suppress(ValueError):
+            ctx.step("card", int, "declined")
+        deployment.script("transfer", "approval ok")(ctx)
+
+    run = deployment.start(old)
+    deployment.deploy(new)
+    run.approve()
+    assert (deployment.has_diverged, deployment.effects) == (True, ["bank"])
+
+
+def test_a_removed_call_does_not_leave_its_value_to_a_later_one(deployment):
+    def call(ctx, text):
+        return ctx.step("mail", str, text)
+
+    def old(ctx):
+        return [call(ctx, "welcome"), ctx.receive("go"), call(ctx, "invoice")]
+
+    run = deployment.start(old)
+    deployment.deploy(lambda ctx: [ctx.receive("go"), call(ctx, "invoice")], "2")
+    run.send("go", 1)
+    assert deployment.has_diverged
+    deployment.deploy(old, "1")
+    run.resume()
+    assert run.result() == ["welcome", 1, "invoice"]
+
+
+def test_calls_that_move_out_of_an_unfinished_checkpoint(deployment):
+    run = deployment.start(deployment.script("order around charge, receive go"))
+    deployment.deploy(deployment.script("order around", "charge", "receive go"), "2")
+    run.send("go", 1)
+    assert (deployment.has_diverged, deployment.effects) == (True, ["charge"])
+
+
+def test_sync_checkpoints_in_tasks_get_keys(deployment):
+    async def agent(ctx):
+        async def charge(order):
+            ctx.step(
+                amas.Checkpoint("pay", key=order if ctx.version == "2" else None), deployment.effects.append, order
+            )
+
+        await asyncio.gather(charge(1), charge(2))
+        await ctx.areceive("go")
+
+    run = deployment.start(agent)
+    deployment.deploy(agent, "2")
+    run.send("go", 1)
+    assert (deployment.has_diverged, deployment.effects) == (True, [1, 2])
+
+
+def test_a_replay_waits_for_the_timeout_that_ended_a_loop(deployment):
+    async def agent(ctx):
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(None) as timeout:
+                await deployment.do_async(ctx, "first")
+                timeout.reschedule(asyncio.get_running_loop().time() + 0.3)
+                await asyncio.sleep(3600 if ctx.attempt == 1 else 0)
+                await deployment.do_async(ctx, "second")
+        ctx.request_approval("ok")
+
+    run = deployment.start(agent)
+    run.approve()
+    assert (run.status, deployment.effects) == ("completed", ["first"])
+
+
+def test_a_timeout_does_not_hide_a_divergence(deployment):
+    async def agent(ctx):
+        with contextlib.suppress(TimeoutError):
+            charging = deployment.do_async(ctx, "reserve", f"charge {ctx.version}")
+            await asyncio.wait_for(asyncio.create_task(charging), 3600 if ctx.attempt == 1 else 1)
+        await ctx.areceive("go")
+
+    run = deployment.start(agent)
+    deployment.deploy(agent, "2")
+    run.send("go", 1)
+    assert deployment.has_diverged
+
+
+def test_a_loop_that_reads_the_cancellation_still_compensates():
+    undone = []
+
+    def agent(ctx):
+        while not ctx.cancelling:
+            ctx.receive("user")
+        try:
+            ctx.step("next", int)
+        finally:
+            ctx.step("undo", undone.append, 1)
+
+    with Environment(version="1") as environment:
+        environment.add(agent, cancel_grace_seconds=60)
+        run = environment.submit("agent")
+        run.send("user", 1)
+        run.cancel()
+    assert (run.status, undone) == ("cancelled", [1])
 
 
 def pay(order, cents, *, currency):

@@ -118,8 +118,11 @@ class EditedRun:
         if ctx.parent_id:
             return child_agent(ctx, self.world)
         program = self.program
-        if program is self._new and self.stored_before is None:
-            self.stored_before = self.stored()
+        if program is self._new:
+            # All runs share one worker, which stands for both versions.
+            ctx._attempt.guard.version = "edited"
+            if self.stored_before is None:
+                self.stored_before = self.stored()
         return AGENTS[style](ctx, self.world).run(program, "", "start")
 
     def stored(self):

@@ -14,14 +14,16 @@ from .._output.observer import Observer
 from .._replay.caught import CaughtErrors
 from .._replay.current import Inside, current_branch
 from .._replay.history import History
+from .._replay.identity import Notes
 from .._replay.stored_path import StoredPath
-from .._replay.tree import Branch, Call, Level
+from .._replay.tree import Branch, Call, Level, digest, handled_error
 from .._transport.lease import Lease
 from ..errors import Interrupted
 from .activity import Activity
-from .divergence import Delays, Diverged, Guard
+from .divergence import Diverged, Guard
 from .dry_replay import DryReplay
 from .failures import SpreadingFailures
+from .holding import Delays
 from .model_calls import ModelCalls
 from .slots import Slots
 from .untracked import UntrackedTasks
@@ -82,6 +84,20 @@ class Attempt:
     def load(self) -> None:
         self.history.load(self.lease, self.stream.add_stored_part)
         self.guard.path = StoredPath(self.history)
+
+    def notes_for(self, branch: Branch, is_framework: bool) -> Notes:
+        """For a call that the caller's branch is about to make."""
+        error = handled_error(branch)
+        with self.lease.lock:
+            source = None if error is None else self.caught.source_of(error)
+        return Notes(
+            version=self.guard.version,
+            seconds=int(self.lease.elapsed()),
+            is_unwinding=error is not None,
+            cause=digest(source.name) if source else "",
+            is_framework=is_framework,
+            track=branch.follower.track if branch.scope else None,
+        )
 
     def is_replaying(self, branch: Branch) -> bool:
         with self.lease.lock:

@@ -4,38 +4,36 @@ Unchanged code can reach everything that is stored without finishing a new call,
 new call waits while other branches replay, and has diverged if marks remain ahead of it.
 """
 
-import asyncio
+import contextlib
 import logging
 import time
-from collections.abc import Callable, Generator, Iterator
-from contextlib import closing
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import NoReturn, Protocol
 
 from .._output.log_buffer import LogBuffer
-from .._replay.current import Inside
 from .._replay.history import History
 from .._replay.marks import RUN_TRACK, Mark
-from .._replay.stored_path import Place, StoredPath, Survey, earliest
-from .._replay.tree import UNKNOWN, Branch, Call, Level
+from .._replay.stored_path import Place, StoredPath, Survey, earliest, place_of
+from .._replay.tree import UNKNOWN, Branch, Call, Level, digest
 from .._transport.endpoints import log
 from .._transport.lease import Lease
-from ..errors import NonRetryableError
+from ..errors import Interrupted, NonRetryableError
 from .activity import Activity, current_runner
+from .holding import Delays, Stall, hold, hold_async
 
 # How long a new call waits for a replay that gets no further. It exceeds a call's waits for its name and its turn.
 STALL_SECONDS: float = 5
 # The same before it fails, if a branch that sleeps or works could still reach the mark.
 LONG_STALL_SECONDS: float = 20
-FIRST_POLL_SECONDS: float = 0.002
-LAST_POLL_SECONDS: float = 0.05
-# Thousands of waiting calls must not fill the event loop with their checks.
-CALLS_PER_POLL: int = 100
+# How much later than in the first run a timeout may come.
+TIMEOUT_MARGIN_SECONDS: float = 3
 MOST_SUSPICIONS: int = 1_000
 ADVICE: str = (
-    "The agent's code may have changed. Run the task on the code that started it, or guard the change with ctx.patched."
+    "The agent's code may have changed. Run the task on the code that started it (amas task resume --worker-version), "
+    "or guard the change with ctx.patched. Unchanged code diverges if its path depends on something outside "
+    "checkpoints, such as the time."
 )
-Delays = Generator[float, None, None]
 
 
 class Diverged(NonRetryableError):
@@ -52,6 +50,9 @@ class Action:
     name: str = ""
     # True for an approval request, which takes effect only with the attempt's completion.
     ends_attempt: bool = False
+
+    def only(self, condition: Callable[[Mark], bool]) -> "Action":
+        return replace(self, place=self.place.only(condition))
 
     def describe_divergence(self, mark: Mark) -> str:
         return f"the replay has diverged: it got to {self.description} without reaching {mark.describe()}."
@@ -79,6 +80,7 @@ class Guard:
         self.path: StoredPath = StoredPath(History())
         # False if most divergences are only reported.
         self.is_strict: bool = attempt.lease.version is not None or attempt.lease.is_dry
+        self.version: str = digest(attempt.lease.version) if attempt.lease.version else ""
         self._attempt: GuardedAttempt = attempt
         # The waiting actions that have marks ahead of them.
         self._suspects: set[Action] = set()
@@ -115,13 +117,15 @@ class Guard:
         place = place_of(call.branch, call.passed, notes.is_unwinding)
         action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt)
         is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
-        if self.is_strict or takes_message or is_in_run:
+        if self._attempt.lease.is_cancelling and not is_in_run:
+            # Unchanged code that reads `ctx.cancelling` leaves its path, and no resume could make up the compensation.
+            yield from self._enforce(action.only(self._is_from_other_version), may_wait)
+        elif self.is_strict or takes_message or is_in_run:
             yield from self._enforce(action, may_wait)
             return
-        if notes.is_framework:
+        elif notes.is_framework:
             # It may be a stored run or tool under another name.
-            renamed = place._replace(counts=lambda mark: place.counts(mark) and _may_be_renamed(mark, call))
-            yield from self._enforce(replace(action, place=renamed), may_wait)
+            yield from self._enforce(action.only(lambda mark: _may_be_renamed(mark, call)), may_wait)
         if self._suspect(action):
             call.identity = call.identity._replace(notes=notes._replace(is_stray=True))
 
@@ -134,6 +138,23 @@ class Guard:
             else:
                 self._suspect(action)
 
+    def check_return(self, call: Call, may_wait: bool) -> Delays:
+        """Once an unfinished checkpoint is stored, nothing would protect the calls that have moved out of it."""
+        if call.level and self.path.has_tracks(call.level):
+            root = call.level.root
+            action = Action(f"the end of checkpoint {call.name!r}", place_of(root, root.passed, is_unwinding=False))
+            yield from self._decide(action.only(self._is_from_other_version), may_wait)
+
+    def check_match(self, call: Call) -> None:
+        """A checkpoint that new code has removed must not become that of a later call with the same name."""
+        mark = self.path.passed_over(call)
+        if mark and call.is_matched_by_name and self._is_from_other_version(mark):
+            problem = (
+                f"the replay has diverged: it has passed over {mark.describe()}, and a later call of that name would "
+                "get its value. Give the later call another name."
+            )
+            self._attempt.suspend(Diverged(f"{problem} {ADVICE}"))
+
     def decide_deferred(self) -> Delays:
         """Every interrupted branch waits here, so that its parent does not cancel those that still replay."""
         while actions := self.deferred.copy():
@@ -145,7 +166,7 @@ class Guard:
 
     def await_other_branches(self) -> Delays:
         """Waits until no branch replays any more, since any of them may turn out to have diverged."""
-        stall = _Stall(self.path, self._attempt.activity)
+        stall = Stall(self.path, self._attempt.activity)
         while self._suspects or (not self._has_stalled and self.is_any_branch_replaying()):
             self._attempt.check()
             if not self._suspects and stall.has_begun and (stall.seconds > STALL_SECONDS or self._is_blocked()):
@@ -183,29 +204,23 @@ class Guard:
             if not mark or self._has_warned:
                 return
             self._has_warned = True
+        reason = "it is being cancelled" if self.is_strict else "its worker has no version; set Worker(version=...)"
         message = (
             f"{self._suspicions[mark].describe_divergence(mark)} The agent's code may have changed, and an effect may "
-            "be repeated. The step goes on because its worker has no version; set one with Worker(version=...)."
+            f"be repeated. The step goes on because {reason}."
         )
         log.warning("agent %s on %s: %s", lease.job["agent"], lease.job["task_id"], message)
         record = logging.LogRecord(log.name, logging.WARNING, "", 0, message, None, None)
         self._attempt.lines.add(record, None, is_divergence=True)
 
     def hold(self, delays: Delays) -> None:
-        with closing(delays):
-            if (first := next(delays, None)) is not None:
-                with self._attempt.activity.idle(current_runner()):
-                    time.sleep(first)
-                    for delay in delays:
-                        time.sleep(delay)
+        hold(self._attempt.activity, delays)
 
     async def hold_async(self, delays: Delays) -> None:
-        with closing(delays):
-            if (first := next(delays, None)) is not None:
-                with self._attempt.activity.idle(current_runner()):
-                    await _sleep_unobserved(first)
-                    for delay in delays:
-                        await _sleep_unobserved(delay)
+        await hold_async(self._attempt.activity, delays)
+
+    def _is_from_other_version(self, mark: Mark) -> bool:
+        return self.is_strict and mark.identity is not None and mark.notes.version != self.version
 
     def _suspect(self, action: Action) -> bool:
         level = action.place.branch.level
@@ -230,7 +245,7 @@ class Guard:
 
     def _decide(self, action: Action, may_wait: bool) -> Delays:
         """Returns once no mark is ahead of the action, or fails the step."""
-        stall = _Stall(self.path, self._attempt.activity)
+        stall = Stall(self.path, self._attempt.activity)
         try:
             while self._has(Survey.expected, action) or self._may_have_been_joined(action, stall):
                 self._attempt.check()
@@ -238,37 +253,56 @@ class Guard:
                 if not may_wait:
                     self._decide_at_once(action)
                     return
-                if not action.place.branch.level.is_parallel or stall.seconds > self._stall_limit(action, stall):
+                if self._is_overdue(action, stall) and not self._may_time_out(action, stall):
                     self._fail_if(Survey.expected, action)
                 elif stall.has_begun and self._is_blocked():
                     self._fail_if(Survey.expected, action)
                     self._fail_if(Survey.of_ancestors, action)
                 yield stall.next_delay()
+        except GeneratorExit:
+            # A timeout that only this wait has caused would send changed code down a wrong path.
+            with contextlib.suppress(Interrupted):
+                self._fail_if(Survey.own, action.only(self._is_from_other_version))
+            raise
         finally:
             self._suspects.discard(action)
 
     def _decide_at_once(self, action: Action) -> None:
-        """A sync call on an event loop cannot wait, so only the marks that no other branch could reach count."""
+        """A sync call on an event loop cannot wait, so within one version it trusts other branches to go on."""
         branch = action.place.branch
         if not branch.level.is_parallel or self._attempt.activity.is_idle(current_runner()):
             self._fail_if(Survey.expected, action)
             self._fail_if(Survey.of_ancestors, action)
         elif action.ends_attempt:
             self.deferred.add(action)
-        elif not _is_in_run(branch) and not (_may_share_work(branch) and self.path.has_name(action.name)):
-            self._fail_if(Survey.own, action)
+        elif not _is_in_run(branch):
+            self._fail_if(Survey.expected, action.only(self._is_from_other_version))
+            if not (_may_share_work(branch) and self.path.has_name(action.name)):
+                self._fail_if(Survey.own, action)
 
-    def _may_have_been_joined(self, action: Action, stall: "_Stall") -> bool:
+    def _may_have_been_joined(self, action: Action, stall: Stall) -> bool:
         return stall.seconds <= STALL_SECONDS and self._has(Survey.of_ancestors, action)
 
-    def _stall_limit(self, action: Action, stall: "_Stall") -> float:
-        if stall.seconds <= STALL_SECONDS:
-            return STALL_SECONDS
+    def _may_time_out(self, action: Action, stall: Stall) -> bool:
+        """A replay is faster than the first run, so it can get past the place where a timeout ended that."""
+        if not self._attempt.activity.has_timer():
+            return False
+        with self._attempt.lease.lock:
+            mark = earliest(self.survey(action.place.branch.level).expected(action.place))
+        if not mark or self._is_from_other_version(mark):
+            return False
+        return stall.seconds < mark.notes.seconds + TIMEOUT_MARGIN_SECONDS
+
+    def _is_overdue(self, action: Action, stall: Stall) -> bool:
         branch = action.place.branch
+        if not branch.level.is_parallel or stall.seconds > LONG_STALL_SECONDS:
+            return True
+        if stall.seconds <= STALL_SECONDS:
+            return False
         with self._attempt.lease.lock:
             is_working = bool(self._attempt.running - set(branch.enclosing_calls()))
         is_alone = self._has(Survey.own, action) and not _may_share_work(branch)
-        return STALL_SECONDS if is_alone and not is_working else LONG_STALL_SECONDS
+        return is_alone and not is_working
 
     def _has(self, marks: Callable[[Survey, Place], Iterator[Mark]], action: Action) -> bool:
         with self._attempt.lease.lock:
@@ -289,48 +323,6 @@ class Guard:
             return True
         self._unblocked_until = start + 10 * (time.monotonic() - start)
         return False
-
-
-class _Stall:
-    """Adds up one call's delays since the replay last got further. Unlike a clock, it ignores a paused process."""
-
-    def __init__(self, path: StoredPath, activity: Activity) -> None:
-        self._path: StoredPath = path
-        self._activity: Activity = activity
-        self._progress: int = path.progress
-        self._seconds: float = 0
-        self._delay: float = FIRST_POLL_SECONDS
-
-    @property
-    def seconds(self) -> float:
-        return self._seconds if self._progress == self._path.progress else 0
-
-    @property
-    def has_begun(self) -> bool:
-        """By now, every other waiting call has looked at the same state."""
-        return self.seconds > 2 * self._longest_delay()
-
-    def next_delay(self) -> float:
-        delay = self._delay
-        self._delay = min(2 * delay, self._longest_delay())
-        self._seconds = self.seconds + delay
-        self._progress = self._path.progress
-        return delay
-
-    def _longest_delay(self) -> float:
-        return LAST_POLL_SECONDS * (1 + self._activity.idle_count // CALLS_PER_POLL)
-
-
-def place_of(branch: Branch, passed: float, is_unwinding: bool) -> Place:
-    has_strayed = branch.follower.has_strayed
-
-    def counts(mark: Mark) -> bool:
-        if mark.is_unwinding and not is_unwinding:
-            # An error led to it, and this attempt has not had that error.
-            return False
-        return not has_strayed or mark.is_message or mark.is_framework
-
-    return Place(branch.follower, passed, counts)
 
 
 def _is_in_run(branch: Branch) -> bool:
@@ -355,12 +347,3 @@ def _is_exclusive(mark: Mark, branch: Branch) -> bool:
     """Whether no other branch could have reached the mark."""
     has_stopped_peer = any(peer.has_failed for peer in _peers(branch))
     return mark.track == branch.track and not has_stopped_peer and not _may_share_work(branch)
-
-
-async def _sleep_unobserved(seconds: float) -> None:
-    """The timer is outside the agent's context, so that it does not count as the agent's own."""
-    loop = asyncio.get_running_loop()
-    woken = asyncio.Event()
-    with Inside(None):
-        loop.call_later(seconds, woken.set)
-    await woken.wait()

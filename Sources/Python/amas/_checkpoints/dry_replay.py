@@ -4,7 +4,8 @@ from typing import NoReturn
 
 from .._replay.tree import Call
 from ..errors import Interrupted, NonRetryableError
-from .divergence import Delays, Guard, GuardedAttempt
+from .divergence import Guard, GuardedAttempt
+from .holding import Delays
 
 MOST_REMARKS: int = 5
 
@@ -55,4 +56,7 @@ class DryReplay:
         marks = [mark for mark in self._guard.path.marks() if mark.is_required]
         reached = sum(mark.is_reached for mark in marks)
         counts = f"The replay reached {reached} of {len(marks)} stored checkpoints, waits and approvals."
+        if left := [repr(mark.name) for mark in marks if not mark.is_reached and not mark.prefix]:
+            names = ", ".join(left[:MOST_REMARKS]) + (" and more" if len(left) > MOST_REMARKS else "")
+            counts += f" It did not reach {names}; later code that does their work under other names would repeat it."
         return " ".join([counts, *self._remarks])

@@ -4,11 +4,11 @@ import itertools
 import threading
 
 from .._replay.history import PATCH_PREFIX
-from .._replay.tree import Branch, digest, is_unwinding
+from .._replay.stored_path import place_of
+from .._replay.tree import Branch, digest, handled_error
 from .._values.encoding import clean
 from ..errors import Error, NonRetryableError
 from .attempt import Attempt
-from .divergence import place_of
 
 NAME_BYTES: int = 128
 
@@ -51,7 +51,7 @@ class Patches:
         return True
 
     def _is_on_stored_path(self, branch: Branch) -> bool:
-        place = place_of(branch, branch.follower.passed, is_unwinding(branch))
+        place = place_of(branch, branch.follower.passed, is_unwinding=handled_error(branch) is not None)
         with self._attempt.lease.lock:
             survey = self._attempt.guard.path.survey(branch.level)
             return any(itertools.chain(survey.expected(place), survey.of_ancestors(place)))

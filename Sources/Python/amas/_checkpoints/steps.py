@@ -149,6 +149,7 @@ class Steps:
         call.branch.waiting = None
         if call.entry:
             call.identity = call.identity._replace(ticket=_ticket(call.entry))
+            self._attempt.guard.check_match(call)
             if call.is_matched_by_name and call.entry.identity and (dry_replay := self._attempt.dry_replay):
                 changed = difference(call, call.entry.identity)
                 dry_replay.remark(f"{call.name!r} was found by its name alone: it differs in {changed}.")
@@ -319,6 +320,8 @@ class Steps:
             self._attempt.lease.check()
             if call.is_spoiled:
                 raise Interrupted("the step continues in a later claim")
+            if error is None:
+                self._attempt.guard.hold(self._attempt.guard.check_return(call, not is_on_event_loop()))
             self._attempt.stream.check_replay(call, has_returned=error is None)
             call.discount_mutations()
             self._attempt.observer.note_function_end(call, value)

@@ -41,6 +41,11 @@ class CaughtErrors:
     def note_error(self, call: Call, error: BaseException, sequence: int | None) -> None:
         self._raised.append(Raised(call, error, tick(), sequence))
 
+    def source_of(self, error: BaseException) -> Call | None:
+        """The checkpoint that has raised the error, or its cause."""
+        causes = _causes(error)
+        return next((raised.call for raised in reversed(self._raised) if id(raised.error) in causes), None)
+
     def to_forget(self, final: BaseException, last_sequence: int) -> list[str]:
         causes = _causes(final)
         effects = [raised.call for raised in self._raised if raised.call.has_read_key]

@@ -22,8 +22,14 @@ class Notes(NamedTuple):
 
     # A short digest of each argument.
     arguments: str = ""
+    # A digest of the worker's version.
+    version: str = ""
+    # How long after its attempt's claim the call began.
+    seconds: int = 0
     # True if the call was made while an exception was being handled.
     is_unwinding: bool = False
+    # A digest of the name of the checkpoint that has raised that exception, if any.
+    cause: str = ""
     # True if an adapter has made it.
     is_framework: bool = False
     # True if it ran although its replay had diverged.

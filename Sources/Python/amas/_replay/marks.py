@@ -6,7 +6,8 @@ from dataclasses import dataclass
 
 from .entry import Entry
 from .history import History
-from .identity import Identity
+from .identity import NO_NOTES, Identity, Notes
+from .tree import digest
 
 # The path of a part of a framework's run is a digest without a number.
 _PART_PATH: re.Pattern[str] = re.compile(r"\.[0-9a-f]{10}")
@@ -30,11 +31,13 @@ class Mark:
     is_message: bool = False
     # True for a model turn, a tool or the start of a run.
     is_framework: bool = False
+    # True if an error led to it that a replay need not raise again.
+    is_unwinding: bool = False
     is_reached: bool = False
 
     @property
-    def is_unwinding(self) -> bool:
-        return bool(self.identity and self.identity.notes.is_unwinding)
+    def notes(self) -> Notes:
+        return self.identity.notes if self.identity else NO_NOTES
 
     def describe(self) -> str:
         kind = "approval" if self.is_approval else "checkpoint"
@@ -49,6 +52,7 @@ class Marks:
         self.checkpoints: dict[str, Mark] = {}
         self.approvals: dict[str, Mark] = {}
         self._entries: dict[str, Entry] = history.checkpoints.entries
+        self._stored_errors: set[str] = {digest(entry.name) for entry in self._entries.values() if entry.error}
         for entry in self._entries.values():
             self._add_entry(entry)
         for name, request in (history.decisions | history.open_requests).items():
@@ -85,6 +89,7 @@ class Marks:
         if not identity:
             return Mark(name, None, 0, prefix=name[: name.rfind("/") + 1], track="")
         mark = Mark(name, identity, 0, identity.prefix, identity.track, is_framework=identity.notes.is_framework)
+        mark.is_unwinding = identity.notes.is_unwinding and identity.notes.cause not in self._stored_errors
         if _PART_PATH.fullmatch(identity.path):
             mark.track = RUN_TRACK + self._run_of(identity)
             mark.is_framework = True

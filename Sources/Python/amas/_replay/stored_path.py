@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from .history import History
 from .marks import RUN_TRACK, Mark, Marks, starts_of
-from .tree import Branch, Call, Level
+from .tree import Branch, Call, Level, handled_error
 
 
 class Place(NamedTuple):
@@ -23,6 +23,9 @@ class Place(NamedTuple):
     passed: float
     # Which of the required marks count here.
     counts: Callable[[Mark], bool]
+
+    def only(self, condition: Callable[[Mark], bool]) -> "Place":
+        return self._replace(counts=lambda mark: self.counts(mark) and condition(mark))
 
 
 class Relation(enum.Enum):
@@ -161,9 +164,15 @@ class StoredPath:
         return f"{call.name}/" in self._levels
 
     def is_replaying(self, branch: Branch) -> bool:
-        """Whether an earlier attempt got further in this level than the branch has."""
+        """Whether an earlier attempt got further in this level than the caller's branch has."""
         level = self._levels.get(branch.level.prefix)
-        return bool(level and any(level.after(branch.follower.passed)))
+        marks = level.after(branch.follower.passed) if level else ()
+        return any(not mark.is_unwinding or handled_error(branch) is not None for mark in marks)
+
+    def passed_over(self, call: Call) -> Mark | None:
+        """The call's mark, if its branch had already got beyond that."""
+        mark = self._marks.checkpoints.get(call.name)
+        return mark if mark and mark.is_required and not mark.is_unwinding and mark.sequence < call.passed else None
 
     def reach(self, call: Call, is_approval: bool = False) -> None:
         """Call it as soon as the call has its name."""
@@ -201,6 +210,18 @@ class StoredPath:
         branch.follower.has_strayed = is_stray
         if not is_stray:
             branch.follower.note_passed(sequence)
+
+
+def place_of(branch: Branch, passed: float, is_unwinding: bool) -> Place:
+    has_strayed = branch.follower.has_strayed
+
+    def counts(mark: Mark) -> bool:
+        if mark.is_unwinding and not is_unwinding:
+            # An error led to it, and this attempt has not had that error.
+            return False
+        return not has_strayed or mark.is_message or mark.is_framework
+
+    return Place(branch.follower, passed, counts)
 
 
 def earliest(marks: Iterable[Mark]) -> Mark | None:

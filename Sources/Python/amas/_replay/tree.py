@@ -14,7 +14,7 @@ from .._digests.subjects import subjects_of
 from .._transport.lease import Lease
 from .._values.exceptions import members_of
 from ..checkpoint import Checkpoint
-from ..errors import Cancelled, Interrupted
+from ..errors import Cancelled, Interrupted, Rejected
 from .entry import Entry
 from .handlers import caught_error
 from .identity import Identity, Notes, describe_site
@@ -35,6 +35,8 @@ class Owner(Protocol):
     package: str
     prefixes: PrefixCache
     has_raised_cancelled: bool
+
+    def notes_for(self, branch: "Branch", is_framework: bool) -> Notes: ...
 
 
 class CallMatcher(Protocol):
@@ -164,8 +166,8 @@ class Branch:
         self.follows_other_track: bool = False
         # True if its latest call ran although the replay had diverged.
         self.has_strayed: bool = False
-        # True if it was started while an exception was being handled.
-        self.is_unwinding: bool = False
+        # The exception that was being handled when it was started.
+        self.handled_error: BaseException | None = None
 
     @property
     def follower(self) -> "Branch":
@@ -217,7 +219,7 @@ class Branch:
                 child.track = f"{self.follower.track}.{digest(path)}"
             child.passed = self.follower.passed
             child.has_strayed = self.follower.has_strayed
-            child.is_unwinding = is_unwinding(self)
+            child.handled_error = handled_error(self)
             self.level.followers[child.track] = child
             self._add_to_fork(child)
         child.is_shared = self.is_shared
@@ -239,7 +241,7 @@ class Branch:
         block.is_block = True
         block.is_task = self.is_task
         block.is_shared = self.is_shared
-        block.is_unwinding = self.is_unwinding
+        block.handled_error = self.handled_error
         block.is_compensating = is_compensating(self)
         block.fork = self.fork
         block.origin = self.origin
@@ -327,8 +329,7 @@ class Call:
             self.arguments = args, kwargs
         place = describe_site(*site)
         base = branch.scope + options._label()
-        track = branch.follower.track if branch.scope else None
-        notes = Notes(is_unwinding=is_unwinding(branch), is_framework=is_framework, track=track)
+        notes = branch.level.attempt.notes_for(branch, is_framework)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
             branch.level.prefix, base, branch.path, 0, 0, digests, subjects, place, notes=notes
@@ -391,9 +392,10 @@ def is_compensating(branch: Branch) -> bool:
     return branch.is_compensating
 
 
-def is_unwinding(branch: Branch) -> bool:
-    """Whether the branch, which must be the caller's, runs because of an exception."""
-    return branch.is_unwinding or sys.exc_info()[1] is not None
+def handled_error(branch: Branch) -> BaseException | None:
+    """The exception because of which the caller's branch runs. A rejection is a stored decision, and does not count."""
+    error = sys.exc_info()[1]
+    return branch.handled_error if error is None or isinstance(error, Rejected) else error
 
 
 def digest(text: str) -> str:

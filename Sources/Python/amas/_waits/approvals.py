@@ -1,11 +1,12 @@
 """Requests approvals, and recognises the decided ones in a replay."""
 
+import functools
 import json
 from collections.abc import Mapping
 from typing import Any
 
 from .._checkpoints.attempt import Attempt
-from .._checkpoints.divergence import Delays
+from .._checkpoints.holding import Delays
 from .._checkpoints.store import Store
 from .._replay import cancellation
 from .._replay.current import is_on_event_loop
@@ -56,7 +57,7 @@ def request(
     attempt.guard.hold(_clearance(attempt, call, details))
     with attempt.lease.lock:
         if attempt.suspension is None:
-            attempt.before_completion = lambda: _record_owner(attempt, store, call)
+            attempt.before_completion = functools.partial(_record_owner, attempt, store, call, is_on_event_loop())
         attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details, **terms}})
 
 
@@ -87,7 +88,7 @@ def _name(attempt: Attempt, call: Call) -> None:
         attempt.suspend(attempt.guard.mismatch(error))
 
 
-def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
+def _record_owner(attempt: Attempt, store: Store, call: Call, is_async: bool) -> None:
     """Without this, the first branch to request that name in the replay would get the approval."""
     store.prepare(call)
     name = APPROVAL_PREFIX + call.name
@@ -95,7 +96,9 @@ def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     is_needed = call.branch.level.is_parallel or (
         call.branch.level.call and attempt.lease.job.get("cancel_grace_seconds")
     )
-    has_notes = call.identity.notes.is_unwinding or call.identity.notes.is_stray
+    notes = call.identity.notes
+    # With a version, the time of the request bounds a replay's wait for a timeout before it.
+    has_notes = notes.is_unwinding or notes.is_stray or (is_async and notes.version)
     if (is_needed or has_notes) and not call.entry and len(name.encode()) <= NAME_BYTES:
         fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
         attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

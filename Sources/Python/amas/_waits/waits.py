@@ -12,7 +12,7 @@ import time
 from typing import Any, cast
 
 from .._checkpoints.attempt import RELEASE, Attempt
-from .._checkpoints.divergence import Delays
+from .._checkpoints.holding import Delays
 from .._checkpoints.steps import Steps, finished_entry, unwrap
 from .._checkpoints.turns import pass_turn, wait_for_turn, wait_for_turn_async
 from .._replay.entry import Entry
