@@ -159,8 +159,13 @@ def test_this_package_continues_the_waiting_tasks_of_the_released_one(node, expe
 def test_the_released_package_runs_new_tasks(node, recording, tmp_path, started_by):
     started = [] if started_by == "itself" else [json.dumps(waiting.start_tasks(node, "both_packages"))]
     extract_package(recording.name, tmp_path)
-    environment = {"PYTHONPATH": f"{tmp_path}:{PROJECT / 'Tests/Support'}", "PATH": os.environ["PATH"]}
-    imported = execute(sys.executable, "-B", waiting.__file__, str(node.port), *started, env=environment)
+    environment = {
+        "PYTHONPATH": f"{tmp_path}:{PROJECT / 'Tests/Support'}:{RECORDINGS.parent}",
+        "PATH": os.environ["PATH"],
+    }
+    imported = execute(
+        sys.executable, "-Bc", "import waiting; waiting.main()", str(node.port), *started, env=environment
+    )
     assert Path(imported.strip()) == tmp_path / "amas/__init__.py"
 
 

@@ -1,8 +1,8 @@
 """An agent with one of each kind of checkpoint, whose tasks wait in the recorded releases.
 
 The recordings have digests of the names and arguments of these functions, so a change here needs a new agent.
-As a program, it starts and finishes such tasks with the package in PYTHONPATH. Given what `start_tasks` has
-returned elsewhere, it only finishes those. usage: waiting.py PORT [JSON]
+`main` starts and finishes such tasks with the package in PYTHONPATH. Given what `start_tasks` has
+returned elsewhere, it only finishes those. Its arguments are PORT [JSON].
 """
 
 import dataclasses
@@ -173,7 +173,8 @@ class RunningNode(Endpoint):
     key = OPERATOR_KEY
 
 
-if __name__ == "__main__":
+def main() -> None:
+    """Import it: a stored error names the module of its class, which must not be `__main__`."""
     running = RunningNode(int(sys.argv[1]))
     check_continuation(running, json.loads(sys.argv[2]) if sys.argv[2:] else start_tasks(running, "released_package"))
     print(amas.__file__)
