@@ -113,7 +113,10 @@ class Context(Opaque):
     @property
     def cancelling(self) -> bool:
         """Whether the time for compensation is running. A replay may get another value, so read it in checkpoints."""
-        return self._lease.is_cancelling
+        is_cancelling = self._lease.is_cancelling
+        if is_cancelling and self.replaying:
+            self._attempt.guard.has_read_cancellation = True
+        return is_cancelling
 
     @property
     def replaying(self) -> bool:
@@ -135,7 +138,7 @@ class Context(Opaque):
         """
         end = time.monotonic() + seconds
         while (left := end - time.monotonic()) > 0 and not self.cancelled:
-            if self.cancelling:
+            if self._lease.is_cancelling:
                 cancellation.interrupt_checkpoint(self._attempt.branch())
             self._lease.ended.wait(min(left, CANCELLATION_CHECK_SECONDS))
         self._attempt.check()

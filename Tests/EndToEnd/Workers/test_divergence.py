@@ -369,6 +369,7 @@ def test_a_loop_that_reads_the_cancellation_still_compensates():
         environment.add(agent, cancel_grace_seconds=60)
         run = environment.submit("agent")
         run.send("user", 1)
+        environment._worker.version = "2"
         run.cancel()
     assert (run.status, undone) == ("cancelled", [1])
 

@@ -80,6 +80,9 @@ class Guard:
         self.path: StoredPath = StoredPath(History())
         # False if most divergences are only reported.
         self.is_strict: bool = attempt.lease.version is not None or attempt.lease.is_dry
+        # True once a replay has read `ctx.cancelling`, which was false in the first run. That takes unchanged code off
+        # its path, and no resume could make up a compensation that has diverged.
+        self.has_read_cancellation: bool = False
         self.version: str = digest(attempt.lease.version) if attempt.lease.version else ""
         self._attempt: GuardedAttempt = attempt
         # The waiting actions that have marks ahead of them.
@@ -117,13 +120,10 @@ class Guard:
         place = place_of(call.branch, call.passed, notes.is_unwinding)
         action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt)
         is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
-        if self._attempt.lease.is_cancelling and not is_in_run:
-            # Unchanged code that reads `ctx.cancelling` leaves its path, and no resume could make up the compensation.
-            yield from self._enforce(action.only(self._is_from_other_version), may_wait)
-        elif self.is_strict or takes_message or is_in_run:
+        if is_in_run or ((self.is_strict or takes_message) and not self.has_read_cancellation):
             yield from self._enforce(action, may_wait)
             return
-        elif notes.is_framework:
+        if notes.is_framework:
             # It may be a stored run or tool under another name.
             yield from self._enforce(action.only(lambda mark: _may_be_renamed(mark, call)), may_wait)
         if self._suspect(action):
@@ -133,7 +133,7 @@ class Guard:
         """For the end of the agent or of a framework's run."""
         if self.path.has_tracks(branch.level):
             action = Action(description, place_of(branch, branch.passed, is_unwinding=False))
-            if self.is_strict or _is_in_run(branch):
+            if _is_in_run(branch) or (self.is_strict and not self.has_read_cancellation):
                 yield from self._decide(action, may_wait)
             else:
                 self._suspect(action)
