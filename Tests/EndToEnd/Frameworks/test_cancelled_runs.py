@@ -56,6 +56,26 @@ def test_a_turn_that_was_cut_off_streams_its_text_again(replayed, model, effects
     assert (effects, len(model.requests)) == ([], 1)
 
 
+@pytest.mark.parametrize("is_at_once", [True, False])
+def test_a_graph_that_is_left_just_before_an_approval_repeats_its_token(start, model, effects, is_at_once):
+    async def function(ctx):
+        async for text in SUPPORTS["langgraph"](effects.record).stream(PROMPT):
+            if text:
+                break
+        if not is_at_once:
+            await ctx.astep("report", asyncio.sleep, 0)
+        try:
+            ctx.request_approval("go on")
+        finally:
+            model.released.set()
+        return text
+
+    model.held = 1
+    run = start(function, interrupt=False)
+    run.approve()
+    assert (run.result(), run.attempts, effects, len(model.requests)) == ("Turn ", 2, [], 1)
+
+
 def test_a_long_turn_that_was_cut_off_is_stored_in_the_cluster(serve, client, model):
     async def node(_):
         get_stream_writer()("word " * 100_000)
@@ -117,7 +137,7 @@ def test_a_run_that_was_cancelled_between_checkpoints_calls_no_further_tool(repl
     assert replayed(function) == []
 
 
-@pytest.mark.parametrize("delay", [0.01, 0.3])
+@pytest.mark.parametrize("delay", [0, 0.3])
 def test_a_run_stops_after_the_same_turn(replayed, model, effects, delay):
     async def function(ctx):
         def effect(order):

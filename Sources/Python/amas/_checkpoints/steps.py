@@ -18,7 +18,7 @@ from .._replay.mismatch import AmbiguousCall, difference
 from .._replay.order import Order
 from .._replay.tree import Call, Level, tick
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
-from .attempt import POLL_SECONDS, RELEASE, Attempt
+from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
 from .store import Store
 from .tracing import checkpoint_span
 from .turns import pass_turn, wait_for_turn, wait_for_turn_async
@@ -342,11 +342,15 @@ class Steps:
                 self.store.discard_deferred(call)
 
     def _save_error(self, call: Call, error: BaseException) -> None:
-        if self._attempt.suspension is not None:
+        is_abandoned = isinstance(error, asyncio.CancelledError) and call.is_cancelled
+        if is_abandoned and any(outer.keeps_output for outer in call.branch.enclosing_calls()):
+            # Stored without that output, it would wait for a cancellation that nothing causes in a replay.
+            return
+        if self._attempt.suspension is not None and not (is_abandoned and call.keeps_output):
             # The suspension may have caused the error, for example by closing a client.
             for outer in call.branch.enclosing_calls():
                 outer.is_spoiled = True
-        elif isinstance(error, asyncio.CancelledError) and call.is_cancelled:
+        elif is_abandoned:
             self.store.save_abandonment(call)
         elif isinstance(error, Cancelled):
             self.take_ticket(call)
@@ -390,6 +394,7 @@ def _canceller(call: Call, task: "asyncio.Task[Outcome]") -> Callable[[], None]:
     def cancel_if_computing() -> None:
         if call.cancel:
             call.is_cancelled = True
+            call.keeps_output |= bool(call.recording) and attempt_of(call.branch).suspension is None
             task.cancel()
 
     def cancel() -> None:

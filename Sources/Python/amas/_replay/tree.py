@@ -363,6 +363,8 @@ class Call:
         self.has_doubtful_stream: bool = False
         # Returns what an adapter's function has streamed or counted so far, to be stored with an error.
         self.recording: Callable[[], object] | None = None
+        # True if the agent has cancelled such a function, so that its recording is stored even during a suspension.
+        self.keeps_output: bool = False
         # The topics and values of the attachments that are stored before its outcome.
         self.attachments: tuple[tuple[str, object], ...] = ()
         # The concurrent branches that had finished when it began.

@@ -265,6 +265,8 @@ class _Node:
         outcome["writes"] = [list(write) for write in self.task.writes if write[0] != RESUME]
         if self._responses:
             outcome["responses"] = self._responses
+            # The reader may have left already, but a suspension lets the node finish and stores no cancellation.
+            outcome["may_be_unread"] = current()._attempt.suspension is not None
         if self._events:
             outcome["events"] = self._events
         outcome.update(usage_in(recording, without=self._responses))
@@ -292,7 +294,9 @@ class _Node:
                 self._stream_writer(event)
             for response in outcome.get("responses", ()):
                 # The reader may have stopped the run at a certain token.
-                stream_again(response, in_chunks=self._run.cancellation.is_stored)
+                stream_again(
+                    response, in_chunks=self._run.cancellation.is_stored or outcome.get("may_be_unread", False)
+                )
             count_again(outcome)
             return dict(outcome["writes"])
 

@@ -97,6 +97,8 @@ class _AgentRun(Run):
         if mode == "immediate" or self.cancellation.is_awaited:
             self.cancellation.has_arrived = True
             original("immediate")
+        elif not self.begun.done():
+            self.begun.add_done_callback(lambda _: self.cancel(original, mode))
         elif self.stored_part(f"{self.name} turn {self.turn + 1}"):
             self._cancel_later = functools.partial(self.cancel, original, mode)
         else:
@@ -151,7 +153,10 @@ def _run_streamed(original: Original, runner: object, starting_agent: object, in
 
 
 async def _start_streaming(original: Original, **options: Any) -> None:
-    async with _running.get().running(*FINAL_ERRORS, may_wait_at_end=False):
+    run = _running.get()
+    # Its error is raised inside the SDK's loop, which passes it to the reader.
+    await asyncio.wait([run.begun])
+    async with run.running(*FINAL_ERRORS, may_wait_at_end=False):
         await original(**options)
 
 
