@@ -108,7 +108,8 @@ def test_a_timeout_is_repeated_only_if_the_agent_went_on(start, replayed, effect
         async def effect(order):
             if ctx.attempt == 1:
                 limit.reschedule(0)
-                await asyncio.Event().wait()
+                # An attempt that fails before the framework has cancelled its tool lets that finish.
+                await asyncio.sleep(TIMEOUT if is_caught else 1)
             return effects.record(order)
 
         with contextlib.suppress(TimeoutError if is_caught else ()):

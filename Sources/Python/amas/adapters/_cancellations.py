@@ -61,16 +61,22 @@ class Cancellation:
         if any(outer.is_cancelled for outer in self._branch.enclosing_calls()):
             return None
         call = self._call()
-        if self._entry:
-            with attempt.lease.lock:
+        with attempt.lease.lock:
+            if self._entry:
                 attempt.caught.note_error(call, Error("the agent has cancelled the run"), self._entry.sequence)
-            return None
+                return None
+            # The agent may fail meanwhile. Its attempt must wait for the write in order to forget it.
+            attempt.running.add(call)
         return call
 
     def _write(self, call: Call) -> None:
-        # The caller is handling the cancellation, and the agent's next call notices a lost lease.
-        with contextlib.suppress(Interrupted):
-            self._steps.store.save_abandonment(call)
+        try:
+            # The caller is handling the cancellation, and the agent's next call notices a lost lease.
+            with contextlib.suppress(Interrupted):
+                self._steps.store.save_abandonment(call)
+        finally:
+            with self._attempt.lease.lock:
+                self._attempt.running.discard(call)
 
     def _call(self) -> Call:
         call = Call(Checkpoint(self._name), self._branch, Cancellation, (), {}, (__file__, 0))
