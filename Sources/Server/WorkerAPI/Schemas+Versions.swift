@@ -39,7 +39,7 @@ extension Schemas {
     private static let move = object(
         [
             "version": workerVersion, "step": text(1...limits.stepIDBytes),
-            "queue": text(1...Limits.version1.identifierBytes), "from_version": workerVersion,
+            "queue": text(1...Limits.version1.identifierBytes), "from_version": nullable(workerVersion),
             "force": ["type": "boolean", "description": "Skip the dry replay."],
             "dry_run": ["type": "boolean", "description": "Only report the outcome of the dry replay."],
         ], required: ["version"], isClosed: true)

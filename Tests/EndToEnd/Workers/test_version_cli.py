@@ -7,6 +7,7 @@ import re
 import stat
 import subprocess
 import threading
+from collections.abc import Callable
 
 import amas
 import openai
@@ -130,6 +131,26 @@ def test_a_whole_version_moves_except_the_task_that_would_diverge(cli, queue):
     assert queue.effects == ["fee"]
     timeline = cli(f"task explain {plain[0]}").stdout
     assert re.search(r", version v1\n.*moved by \S+ from version v1 to version v2\n.*, version v2\n", timeline, re.S)
+
+
+def test_the_tasks_without_a_version_move_together(cli: Callable, queue: Queue) -> None:
+    queue.start(None)
+    tasks = [queue.submit() for _ in range(2)]
+    queue.await_counts(None, waiting=2)
+    queue.start("v1")
+    cli(f"queues deploy {queue.name} v1")
+    pinned = queue.submit()
+    queue.await_counts("v1", waiting=1)
+    queue.start("v2")
+    result = cli(f"task move --queue {queue.name} --unversioned --to v2 -o json")
+    assert outcomes(result) == dict.fromkeys(tasks, "moved")
+    assert [queue.finish(task).data for task in (*tasks, pinned)] == ["v2", "v2", "v1"]
+
+
+def test_a_resume_warns_of_a_version_without_workers(cli: Callable, client: amas.Client, queue: Queue) -> None:
+    task = client.submit(queue.name, deadline_seconds=0.1).id
+    client.wait(task, timeout=TIMEOUT)
+    assert "no worker has version typo" in cli(f"task resume {task} --worker-version typo").stderr
 
 
 def test_the_step_of_a_plan_in_another_queue_keeps_its_version(cli, cluster, client, queue):

@@ -2,14 +2,16 @@
 
 import itertools
 import json
+import os
 import uuid
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
-from harness import NODES, Cluster, eventually
+from harness import NODES, Cluster, eventually, free_port_range, running_cluster
 from raw_worker import RawQueue, problem
-from support import admin_token, node_fault, progress, provider_calls, worker_key
+from support import admin_token, create_agent, node_fault, progress, provider_calls, worker_key
 
 MATCHES = {"outcome": "matches"}
 
@@ -61,6 +63,18 @@ def test_a_canary_gets_its_share_and_a_rollback_strands_no_step(cluster: Cluster
 
     assert queue.send("DELETE", f"/queues/{queue.name}/deployment").json["previous"] == "v1"
     assert queue.submit() == queue.job(None)["task_id"]
+
+
+def test_a_version_that_lacks_an_agent_is_not_deployed(cluster: Cluster, queue: RawQueue) -> None:
+    for suffix in "served", "retired":
+        create_agent(cluster, f"{queue.name}_{suffix}", queue.name)
+    queue.nodes = itertools.repeat("node1")
+    queue.submit(task_type=f"{queue.name}_served")
+    queue.job("v1", agents=[queue.name, f"{queue.name}_served"])
+    queue.claim("v2", agents=[queue.name])
+    refused = queue.deploy("v2")
+    assert refused.status == 409 and f"have: {queue.name}_served;" in refused.json["detail"]
+    assert queue.deploy("v1").status == queue.deploy("v2", force=True).status == 200
 
 
 def test_a_version_without_workers_is_reported(cluster: Cluster, queue: RawQueue) -> None:
@@ -156,7 +170,7 @@ def test_a_move_survives_the_death_of_its_worker_and_of_the_leader(cluster: Clus
         assert move.result().json["moved"]
     assert not queue.move(task_id, "v2").result().json["moved"]
     (entry,) = queue.journal(task_id, "move")
-    assert [entry[name] for name in ("from_version", "version", "forced", "moved_by")] == [None, "v2", False, "operator"]
+    assert entry.items() >= {"from_version": None, "version": "v2", "forced": False, "moved_by": "operator"}.items()
     queue.message(task_id)
     assert queue.claim(None) == []
     assert queue.job("v2")["attempt"] == 2
@@ -278,3 +292,13 @@ def test_the_ledger_has_the_version(cluster: Cluster, queue: RawQueue) -> None:
     eventually(lambda: calls() == {"v1": 1, "v2": 2, None: 1}, "the ledger")
     (call,) = cluster.api("GET", f"/usage/calls?agent={queue.name}&version=v1")["calls"]
     assert call["version"] == "v1"
+
+
+def test_the_ledger_works_before_it_has_a_column_for_versions(cluster: Cluster) -> None:
+    programs = cluster.amas, Path(os.environ["TEST_SIMULATOR"])
+    with running_cluster(*programs, free_port_range(), "--nodes", "1", AMAS_CLUSTER_COMPAT_VERSION="12") as older:
+        body = {"model": "groq", "messages": [{"role": "user", "content": "hello"}]}
+        older.send("POST", "/v1/chat/completions", body).require_success("chat")
+        (call,) = eventually(lambda: older.send("GET", "/api/v1/usage/calls").json.get("calls"), "the ledger")
+        assert (call["version"], older.psql("-c", "SELECT count(*) FROM schema_migrations")) == (None, "18")
+        assert problem(older.send("GET", "/api/v1/usage?group_by=version")) == (503, "not_ready")

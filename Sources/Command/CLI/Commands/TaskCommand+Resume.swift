@@ -59,9 +59,18 @@ extension TaskCommand {
                     if error.code == .noQuorum || error.code == .timeout { break }
                 }
             }
+            if resumed > 0 { await warnOfMissingWorkers(client) }
             let summary = "resumed \(resumed) of \(selected.count) tasks"
             guard resumed == selected.count else { throw CommandFailure(code: .failed, message: summary) }
             if selected.count != 1 { Terminal.error(summary) }
+        }
+
+        /// Silent for a caller who may not list the workers.
+        private func warnOfMissingWorkers(_ client: ClusterClient) async {
+            guard let workerVersion, let list = try? await client.list("/api/v1/workers?limit=500", "workers"),
+                !(list["workers"]?.arrayValue ?? []).contains(where: { $0["version"]?.stringValue == workerVersion })
+            else { return }
+            Terminal.error("warning: no worker has version \(workerVersion); start one, or use amas task move")
         }
 
         /// The whole selection is read first, because resuming a task removes it from the lists.

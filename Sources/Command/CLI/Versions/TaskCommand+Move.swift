@@ -21,9 +21,10 @@ extension TaskCommand {
         @OptionGroup var options: ClientOptions
         @Argument(help: ArgumentHelp("Task IDs.", valueName: "id")) var ids: [String] = []
         @Option(help: ArgumentHelp("The version to move to.", valueName: "version")) var to: String
-        @Option(help: "The queue of --from.") var queue: String?
+        @Option(help: "The queue of --from or --unversioned.") var queue: String?
         @Option(help: ArgumentHelp("Move all unfinished tasks of this version.", valueName: "version"))
         var from: String?
+        @Flag(help: "Move all unfinished tasks that have started without a version.") var unversioned = false
         @Option(help: "Move only this step of a plan.") var step: String?
         @Flag(help: "Report which tasks can be moved, and move none.") var dryRun = false
         @Flag(help: "Move without the dry replay.") var force = false
@@ -32,8 +33,10 @@ extension TaskCommand {
         var wait = TimeSpan(seconds: 30)
 
         func validate() throws {
-            guard ids.isEmpty ? queue != nil && from != nil : queue == nil && from == nil else {
-                throw ValidationError("give either task IDs, or both --queue and --from")
+            if unversioned, from != nil { throw ValidationError("give only one of --from and --unversioned") }
+            let selects = unversioned || from != nil
+            guard ids.isEmpty ? queue != nil && selects : queue == nil && !selects else {
+                throw ValidationError("give either task IDs, or both --queue and --from (or --unversioned)")
             }
             if queue == "" || from == "" { throw ValidationError("--queue and --from must not be empty") }
             if from == to { throw ValidationError("--from and --to are both \(to)") }
@@ -85,15 +88,23 @@ extension TaskCommand {
         }
 
         private func selectedIDs(_ client: ClusterClient) async throws(CommandFailure) -> Set<String> {
-            guard let queue, let from else { return Set(ids) }
-            let filter = "queue=\(queue.percentEncoded)&version=\(from.percentEncoded)"
+            guard let queue else { return Set(ids) }
+            let filter = "queue=\(queue.percentEncoded)" + (from.map { "&version=\($0.percentEncoded)" } ?? "")
             var selected: Set<String> = []
             for status in Self.unfinished {
                 let list = try await client.list(
                     "/api/v1/tasks?\(filter)&status=\(status)&detail=summary&limit=500", "tasks")
-                selected.formUnion((list["tasks"]?.arrayValue ?? []).compactMap { $0["task_id"]?.stringValue })
+                let tasks = (list["tasks"]?.arrayValue ?? []).filter { !unversioned || Self.mayHaveUnversionedStep($0) }
+                selected.formUnion(tasks.compactMap { $0["task_id"]?.stringValue })
             }
             return selected
+        }
+
+        /// A task shows only one version, so the server decides about the steps of a plan.
+        private static func mayHaveUnversionedStep(_ task: JSONValue) -> Bool {
+            guard task["started_at"]?.stringValue != nil else { return false }
+            let isPlan = task["strategy"] == "plan" || (task["assigned_agents"]?.arrayValue ?? []).count > 1
+            return isPlan || task["execution_metadata"]?["version"]?.stringValue == nil
         }
 
         /// Tries each task once, and prints the outcomes that are final.

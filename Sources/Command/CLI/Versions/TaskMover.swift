@@ -24,14 +24,17 @@ struct TaskMover: Sendable {
     let isDryRun: Bool
     /// Set when a whole version moves. A plan may also have steps in other queues, and on other versions.
     let queue: String?
+    /// With a queue, nil selects the steps that have started without a version.
     let fromVersion: String?
 
     func move(_ id: String) async -> Report {
         let path = "/api/v1/tasks/\(id.percentEncoded)"
         var body: [String: JSONValue] = ["version": .string(version)]
         if let step { body["step"] = .string(step) }
-        if let queue { body["queue"] = .string(queue) }
-        if let fromVersion { body["from_version"] = .string(fromVersion) }
+        if let queue {
+            body["queue"] = .string(queue)
+            body["from_version"] = fromVersion.map(JSONValue.string) ?? .null
+        }
         if isForced { body["force"] = .bool(true) }
         if isDryRun { body["dry_run"] = .bool(true) }
         do throws(CommandFailure) {
@@ -43,7 +46,7 @@ struct TaskMover: Sendable {
                 return Report(id: id, outcome: .busy, failure: error)
             }
             // A task of the version may have finished since it was listed.
-            if fromVersion != nil, error.problem == "wrong_state",
+            if queue != nil, error.problem == "wrong_state",
                 let task = try? await client.request(.get, "\(path)/progress?consistency=strong").body,
                 TaskFollowing.hasEnded(task)
             {

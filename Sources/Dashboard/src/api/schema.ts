@@ -1977,7 +1977,7 @@ export interface Schemas {
   "TaskMove": {
     "dry_run"?: boolean;
     "force"?: boolean;
-    "from_version"?: string;
+    "from_version"?: string | null;
     "queue"?: string;
     "step"?: string;
     "version": string;

@@ -106,12 +106,36 @@ package struct DeploymentRoutes: RouteGroup, RequestHandler {
         // The log recognizes a repeated request by its key. Should the key expire first, it rejects the missing percent.
         if state.knows(command.idempotency, tenant: call.tenant) { return try await commit(command, call) }
         command.percent = 100
-        try prepare(&command, state.queue(tenant: call.tenant, name: queue).deployment)
+        let deployment = state.queue(tenant: call.tenant, name: queue).deployment
+        try prepare(&command, deployment)
         if needsWorker, !(await presence.findsWorker(of: queue, version: command.version, tenant: call.tenant)) {
             throw Problem(
                 .wrongState, "there is no worker for \(queue) with version \(command.version); start one, or use force")
         }
+        // An agent that the faulty version has added must not prevent its rollback.
+        if needsWorker, ![deployment.current, deployment.previous].contains(command.version) {
+            try requireAgents(of: queue, in: command.version, tenant: call.tenant)
+        }
         return try await commit(command, call)
+    }
+
+    /// Refuses a version that would leave the new steps of an agent without the workers that they have now.
+    private func requireAgents(of queue: String, in version: String, tenant: String) throws(Problem) {
+        // Only a worker that asks for steps reports all of its agents.
+        guard presence.serves(queue, version: version, tenant: tenant) else { return }
+        let state = cluster.state
+        let running = state.leasedJobs.filter { $0.task.key.tenant == tenant && $0.record.queue == queue }.map(\.record)
+        let agents = state.agents(tenant: tenant).filter { $0.record.spec.queue == queue }.map(\.id)
+        func isServed(_ agent: String, by version: String) -> Bool {
+            presence.serves(queue, agent: agent, version: version, tenant: tenant)
+                || running.contains { $0.agent == agent && (version.isEmpty || $0.lease.version == version) }
+        }
+        let missing = agents.filter { !isServed($0, by: version) && isServed($0, by: "") }
+        guard !missing.isEmpty else { return }
+        throw Problem(
+            .wrongState,
+            "the workers of \(queue) with version \(version) lack agents that its other workers have: "
+                + "\(missing.joined(separator: ", ")); their new steps would wait, so add them, or use force")
     }
 
     private func commit(_ command: QueueDeployed, _ call: Call) async throws(Problem) -> Answer {

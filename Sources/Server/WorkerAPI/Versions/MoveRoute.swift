@@ -21,6 +21,7 @@ package struct MoveRoute: RouteGroup, RequestHandler {
         let version: String
         let step: String?
         let queue: String?
+        /// Empty selects the steps that have started without a version.
         let fromVersion: String?
         let isForced: Bool
         let isDryRun: Bool
@@ -69,12 +70,14 @@ package struct MoveRoute: RouteGroup, RequestHandler {
     }
 
     private func handle(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["version", "step", "queue", "from_version", "force", "dry_run"])
+        let body = try object(call.body, fields: ["version", "step", "queue", "from_version", "force", "dry_run"])
+        let isFromUnversioned = body["from_version"].map { JSONValue($0) == .null } == true
+        var fields = BodyFields(body)
         fields.require("version")
         let request = Request(
             version: fields.workerVersion() ?? "", step: fields.text("step", 1...limits.stepIDBytes),
             queue: fields.text("queue", 1...Limits.version1.identifierBytes),
-            fromVersion: fields.workerVersion("from_version"),
+            fromVersion: isFromUnversioned ? "" : fields.workerVersion("from_version"),
             isForced: fields.flag("force") ?? false, isDryRun: fields.flag("dry_run") ?? false)
         try fields.check()
         do throws(Problem) {
