@@ -103,18 +103,19 @@ def test_a_flood_of_lines_is_bounded_and_keeps_the_last(run_in_memory):
 
 def test_checkpoints_are_spans_and_logging_is_unchanged(cluster, client, spawn):
     create_agent(cluster, name := unique("traced_"), name)
-    process = spawn(Path(__file__).with_name("traced_worker.py"), name, stderr=subprocess.PIPE)
+    process = spawn(Path(__file__).with_name("traced_worker.py"), name, version="7", stderr=subprocess.PIPE)
     trace_id = uuid.uuid4().hex
     headers = {"traceparent": f"00-{trace_id}-{'1' * 16}-01", "Idempotency-Key": trace_id}
     task_id = cluster.send("POST", "/api/v1/tasks", {"title": name, "task_type": name}, headers=headers).json["task_id"]
     data = client.wait(task_id, timeout=TIMEOUT).data
     inner, outer = data["spans"]
+    assert data["versions"] == ["7", "7"]
     assert (inner[:2], outer[:2]) == (["checkpoint outer/inner", trace_id], ["checkpoint outer", trace_id])
     assert (inner[3], outer[3]) == (outer[2], data["traceparent"].split("-")[2])
     assert len(await_entries(client, task_id, "log", 2)) == 2
     process.kill()
     started, claimed, *rest = process.communicate()[1].splitlines()
-    assert started.endswith(f"runs {name} from the queue {name}")
+    assert started.endswith(f"runs {name} from the queue {name} as version 7")
     assert claimed.endswith(f"{name} starts: {cluster.url}/ui/tasks/{task_id}")
     assert rest == ["through lastResort", "configured: through basicConfig"]
 

@@ -143,3 +143,18 @@ def test_an_interruption_at_the_end_compares_with_an_uninterrupted_run(returns_i
         else:
             with pytest.raises(ReplayError, match=r"it returned \[\], but its earlier run"):
                 run.result()
+
+
+def test_a_started_task_keeps_its_prompt_until_it_is_resumed():
+    def agent(ctx):
+        ctx.receive("go")
+        raise amas.NonRetryableError(ctx.prompt)
+
+    with Environment() as environment:
+        environment.add(agent, prompt="old")
+        run = environment.submit("agent")
+        environment.add(agent, prompt="new")
+        run.send("go", None)
+        assert run.error == "old"
+        run.resume()
+        assert run.error == "new"

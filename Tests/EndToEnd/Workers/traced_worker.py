@@ -31,7 +31,8 @@ async def agent(ctx: amas.Context) -> dict:
         [span.name, f"{span.context.trace_id:032x}", f"{span.context.span_id:016x}", f"{span.parent.span_id:016x}"]
         for span in exporter.get_finished_spans()
     ]
-    return {"traceparent": ctx.traceparent, "spans": spans}
+    versions = [span.attributes["amas.version"] for span in exporter.get_finished_spans()]
+    return {"traceparent": ctx.traceparent, "spans": spans, "versions": versions}
 
 
 worker.run()

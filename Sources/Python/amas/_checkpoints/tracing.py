@@ -50,6 +50,8 @@ def _span(api: Any, lease: Lease, name: str) -> Iterator[None]:
         "amas.attempt": lease.job["attempt"],
         "amas.checkpoint": name,
     }
+    if lease.version:
+        attributes["amas.version"] = lease.version
     options = {"attributes": attributes, "record_exception": False, "set_status_on_exception": False}
     with api.tracer.start_as_current_span(f"checkpoint {name}", **options) as span:
         try:

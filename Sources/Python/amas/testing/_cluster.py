@@ -78,6 +78,8 @@ class MemoryCluster:
         task.stream.discard_unfinished(task.is_stored)
         task.lease = uuid.uuid4().hex
         task.definition = self.definitions.get(task.agent, {})
+        if task.instructions is None:
+            task.instructions = {name: task.definition[name] for name in ("prompt", "model") if name in task.definition}
         task.unused_responses = list(task.model_responses)
         self.leases[task.lease] = task
         return task
@@ -85,6 +87,7 @@ class MemoryCluster:
     def resume(self, task: MemoryTask) -> None:
         with self.changed:
             task.error = None
+            task.instructions = None
             task.has_diverged = False
             task.failures = 0
             task.finished_sequence = 0

@@ -56,6 +56,8 @@ class MemoryTask:
     finished: threading.Event = field(default_factory=threading.Event)
     # Orders the ends of tasks.
     finished_sequence: int = 0
+    # The prompt and the model of its first claim.
+    instructions: Json | None = None
     has_diverged: bool = False
     # True if its next claim is a dry replay, whose outcome is then in `replay`.
     is_dry: bool = False
@@ -113,8 +115,9 @@ class MemoryTask:
             "inputs": self.fields.get("inputs", {}),
             "budget_left_usd": self.fields.get("budget_usd"),
             "created_by": "test",
-            "prompt": self.definition.get("prompt", ""),
-            "model": self.definition.get("model", "auto"),
+            "prompt": "",
+            "model": "auto",
+            **(self.instructions or {}),
             "replay_model_calls": self.definition.get("replay_model_calls", False),
             "cancel_grace_seconds": self.definition.get("cancel_grace_seconds", 0),
             "cancelling": self.is_cancelling,
