@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import itertools
 import operator
+import threading
 from typing import Annotated, TypedDict
 from unittest import mock
 
@@ -11,12 +12,17 @@ import agents
 import pydantic_ai
 import pytest
 from amas._checkpoints import divergence
+from amas.adapters import _objects
+from amas.adapters import langgraph as langgraph_adapter
 from amas.adapters.langgraph import install
 from amas.adapters.pydantic_ai import Durability, gateway_model
 from amas.testing import Environment, ReplayError
+from langchain.agents import create_agent
+from langchain.agents.middleware import HumanInTheLoopMiddleware
+from langchain_core.tools import StructuredTool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import START, StateGraph
-from langgraph.types import Send, interrupt
+from langgraph.types import Command, Send, interrupt
 from scripted import orders, script
 from support import TIMEOUT, awaited_approval
 from support_agents import SUPPORTS, OpenAISupport
@@ -105,17 +111,23 @@ def test_an_added_tool_is_no_divergence(start, model, effects, framework):
 
 @pytest.fixture
 def graph_of(effects):
-    """Each path is the names of its nodes. A review requests an approval."""
+    """Each path is the names of its nodes. A review requests an approval, and a path may start with a join: a+b."""
 
-    def build(*paths, is_nested=False, uses_send=False, **options):
+    def build(*paths, is_nested=False, uses_send=False, uses_routes=False, **options):
         def node(name):
             return lambda _: {"lines": [interrupt("Ship?") if name.startswith("review") else effects.record(name)]}
 
         builder = StateGraph(Log)
-        for name in set(" ".join(paths).split()):
+        for name in set(" ".join(paths).replace("+", " ").split()):
             builder.add_node(name, node(name))
         for source, target in {edge for path in paths for edge in itertools.pairwise([START, *path.split()])}:
-            if uses_send:
+            if "+" in target:
+                continue
+            if "+" in source:
+                builder.add_edge(source.split("+"), target)
+            elif uses_routes:
+                builder.add_conditional_edges(source, lambda _: "next", {"next": target})
+            elif uses_send:
                 builder.add_conditional_edges(source, lambda state, target=target: Send(target, state))
             else:
                 builder.add_edge(source, target)
@@ -154,14 +166,128 @@ def test_an_edge_to_a_renamed_node_that_has_not_started_diverges(start, effects,
 
 
 @with_and_without_version
-def test_a_graph_follows_its_stored_edges_and_then_the_new_ones(start, effects, graph_of, version):
+def test_a_graph_may_change_where_the_task_has_not_been(start, effects, graph_of, version):
     def function(ctx):
-        paths = ["charge review ship", "notify"] if ctx.attempt == 1 else ["check charge review pack ship"]
-        return graph_of(*paths).invoke({"lines": []})
+        return graph_of("charge review ship" if ctx.attempt == 1 else "charge review pack ship").invoke({"lines": []})
 
     run = start(function, interrupt=False, version=version)
     run.approve()
-    assert (run.status, effects.names) == ("completed", ["charge", "notify", "pack", "ship"])
+    assert (run.status, effects.names) == ("completed", ["charge", "pack", "ship"])
+
+
+@pytest.fixture(params=["current", "released"])
+def both_formats(request, monkeypatch):
+    """The release stores a node without the shape of its graph."""
+    dump = _objects.dump
+
+    def dump_without_shape(value):
+        return dump({key: value[key] for key in value if key != "shape"} if type(value) is dict else value)
+
+    if request.param == "released":
+        monkeypatch.setattr(_objects, "dump", dump_without_shape)
+
+
+@with_and_without_version
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("a b review c", "a review b c"),
+        ("a review b c", "a b review c"),
+        ("a review b c", "review a b c"),
+        ("a review b c", "a new review b c"),
+        ("a review b c", "a review b c, new"),
+        ("a b review c", "a b review, a new, new+review c"),
+        ("b, a review, b+review c", "b, a review, a new, b+new+review c"),
+        ("b, a review c", "b, a review, b+review c"),
+    ],
+)
+def test_changed_edges_of_a_finished_node_diverge(check_divergence, graph_of, both_formats, old, new, version):
+    check_divergence(lambda _, is_new: graph_of(*(new if is_new else old).split(", ")).invoke({}), version, "abc")
+
+
+def test_a_removed_edge_between_remaining_nodes_diverges(check_divergence, graph_of):
+    paths = ["b", "a review"], ["a review b"]
+    check_divergence(lambda _, is_new: graph_of(*paths[is_new]).invoke({}), None, "ab")
+
+
+def test_a_conditional_edge_that_has_lost_its_chosen_target_diverges(check_divergence, graph_of):
+    paths = "a review b", "a b review"
+    check_divergence(lambda _, is_new: graph_of(paths[is_new], uses_routes=True).invoke({}), None, "ab")
+
+
+@pytest.mark.parametrize("method", ["invoke", "ainvoke"])
+def test_a_renamed_state_key_diverges_before_a_sibling_goes_on(check_divergence, effects, both_formats, method):
+    def function(ctx, is_new):
+        def ask(_):
+            charged.wait(TIMEOUT)
+            interrupt("Ship?")
+            effects.record("ship")
+
+        def charge(_):
+            result = {key: effects.record("charge")}
+            charged.set()
+            return result
+
+        key = "is_paid" if is_new else "paid"
+        builder = StateGraph(TypedDict("Order", {key: str})).add_node(ask).add_node(charge)
+        graph = builder.add_edge(START, "ask").add_edge(START, "charge").compile()
+        return getattr(graph, method)({}, {"max_concurrency": 1 if is_new else 2})
+
+    charged = threading.Event()
+    install()
+    check_divergence(function, None, ["charge", "ship"])
+
+
+def test_an_unchanged_graph_with_every_kind_of_edge_does_not_diverge(start, both_formats):
+    def fail(_):
+        raise ValueError
+
+    install()
+    inner = StateGraph(Log).add_node("leave", lambda _: Command(graph=Command.PARENT, goto="fail"))
+    inner.add_node("skipped", fail).add_edge(START, "leave").add_edge("leave", "skipped")
+    builder = StateGraph(Log).add_node("inner", inner.compile())
+    builder.add_node("first", lambda _: Command(goto=["a", "b", Send("c", {})]))
+    builder.add_node("fail", fail, error_handler=lambda _: Command(goto="e"))
+    for name in "abcdef":
+        builder.add_node(name, lambda _, name=name: {"lines": [name]}, defer=name == "f")
+    builder.add_conditional_edges(START, lambda _: "first").add_edge("first", "a").add_edge(["a", "b"], "d")
+    builder.add_edge("d", "f").add_conditional_edges("d", lambda _: "inner", ["inner", "a"]).add_edge("fail", "a")
+    graph = builder.compile()
+    assert start(lambda _: graph.invoke({})).result() == {"lines": list("abcdef")}
+
+
+def test_an_edge_that_never_had_a_target_is_no_divergence(start):
+    install()
+    builder = StateGraph(Log).add_node("only", lambda _: Command(update={"lines": ["a"]}, goto="nowhere"))
+    assert start(lambda _: builder.add_edge(START, "only").compile().invoke({})).result() == {"lines": ["a"]}
+
+
+@pytest.fixture
+def run_with_tools(effects):
+    """Calls of `pay` need approval, whichever tools the agent has."""
+
+    def run(*names, prompt=PROMPT):
+        tools = [
+            StructuredTool.from_function(lambda order: effects.record(order), name=name, description=name)
+            for name in names
+        ]
+        middleware = [HumanInTheLoopMiddleware({"pay": True})]
+        create_agent(langgraph_adapter.gateway_model(), tools, middleware=middleware).invoke({"messages": [prompt]})
+
+    install()
+    return run
+
+
+@with_and_without_version
+def test_an_approved_tool_that_the_graph_has_lost_diverges(check_divergence, run_with_tools, both_formats, version):
+    check_divergence(lambda _, is_new: run_with_tools("look", "refund" if is_new else "pay"), version, "ABC")
+
+
+def test_a_graph_may_lack_a_finished_or_invented_tool(start, effects, run_with_tools, both_formats):
+    prompt = script(orders("look", "A"), orders("pay", "B") + orders("invented", "C"))
+    run = start(lambda _: run_with_tools("find" if effects else "look", "pay", prompt=prompt), interrupt=False)
+    run.approve()
+    assert (run.status, effects.names) == ("completed", ["A", "B"])
 
 
 @pytest.mark.parametrize("framework", SUPPORTS)
@@ -204,6 +330,14 @@ def test_a_dry_replay_finds_a_renamed_node_or_agent(dry_replay, effects, graph_o
     for kind in SUPPORTS["openai_streamed"], SUPPORTS["pydantic"]:
         with short_stalls(), pytest.raises(ReplayError, match="diverged"):
             dry_replay(lambda _, kind=kind: kind(str).run(PROMPT), lambda _, kind=kind: kind(str, "New").run(PROMPT))
+
+
+def test_a_dry_replay_finds_a_changed_edge_at_a_breakpoint_and_a_lost_tool(dry_replay, graph_of, run_with_tools):
+    old, new = (graph_of(path, interrupt_after=["charge"]) for path in ("charge ship", "charge pack ship"))
+    with pytest.raises(ReplayError, match="an edge to the node 'ship'"):
+        dry_replay(lambda _: old.invoke({}), lambda _: new.invoke({}))
+    with pytest.raises(ReplayError, match="unfinished call of the tool 'pay'"):
+        dry_replay(lambda _: run_with_tools("look", "pay"), lambda _: run_with_tools("look", "refund"))
 
 
 def test_a_dry_replay_ends_at_a_tool_that_is_not_durable(dry_replay):

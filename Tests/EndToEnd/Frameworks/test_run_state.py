@@ -10,6 +10,7 @@ import pydantic
 import pydantic_ai
 import pytest
 from amas.adapters import _objects
+from amas.adapters._langgraph_runs import GraphRun
 from amas.adapters.langgraph import install
 from langgraph.cache.memory import InMemoryCache
 from langgraph.checkpoint.memory import InMemorySaver
@@ -143,6 +144,37 @@ def test_a_replay_does_not_depend_on_the_cache_of_nodes(start, effects, is_async
     assert (start(function).result(), effects.names) == (["<A>", "<A>"], ["A"])
 
 
+@pytest.mark.parametrize("version", [None, "1"])
+@pytest.mark.parametrize("is_still_cached", [True, False])
+def test_a_cache_hit_that_the_release_has_not_stored_is_no_divergence(start, monkeypatch, version, is_still_cached):
+    def keep_cache(run, loop, initialize=GraphRun.__init__):
+        initialize(run, loop)
+        loop.cache = run.cache
+
+    def function(ctx):
+        result = graph.invoke("a")
+        ctx.request_approval("first")
+        ctx.request_approval("second")
+        return result
+
+    install()
+    calls = []
+    builder = StateGraph(str).add_node("one", lambda text: calls.append(text) or "b", cache_policy=CachePolicy())
+    builder.add_node("two", lambda text: calls.append(text) or "c")
+    graph = builder.add_edge(START, "one").add_edge("one", "two").compile(cache=InMemoryCache())
+    graph.invoke("a")
+    calls.clear()
+    with monkeypatch.context() as release:
+        release.setattr(GraphRun, "__init__", keep_cache)
+        release.setattr("amas.adapters._runs.FrameworkCheckpoint", amas.Checkpoint)
+        run = start(function, interrupt=False, version=version)
+    if not is_still_cached:
+        graph.clear_cache()
+    run.approve()
+    run.approve()
+    assert (run.result(), calls) == ("c", ["b"] if is_still_cached else ["b", "a"])
+
+
 def define_receipt(kind, is_new):
     """Defines the class at the top level, as the module of another release does."""
     global Receipt
@@ -181,6 +213,25 @@ def test_a_chat_goes_on_after_its_context_and_results_have_gained_defaults(start
     run.approve()
     run.result()
     assert (effects.names, len(model.requests)) == (["A", "B", "C"], 6)
+
+
+@pytest.mark.parametrize("kind", ["dataclass", "model"])
+def test_a_class_that_is_nested_in_the_input_gains_defaults(start, effects, kind):
+    install()
+    builder = StateGraph(dict).add_node("only", lambda state: {"paid": effects.record(state["receipts"][0].order)})
+    graph = builder.add_edge(START, "only").compile()
+
+    def function(ctx):
+        define_receipt(kind, is_new=ctx.attempt > 1)
+        for order in "ABC":
+            if order == "C":
+                ctx.request_approval("go on")
+            graph.invoke({"receipts": [Receipt(order=order)]})
+
+    run = start(function, interrupt="end")
+    run.approve()
+    run.result()
+    assert effects.names == list("ABC")
 
 
 def test_a_dataclass_with_its_own_constructor_gains_a_default_in_a_step(start):

@@ -50,7 +50,7 @@ def test_waiting_tasks_finish_after_upgrades_of_the_package_and_the_frameworks(c
     second = script(orders("look", "C"), orders("pay", "D"), orders("pay", "E"))
     extract_package(RELEASE, tmp_path)
     cluster.api("POST", "/agents", {"agent_id": queue, "name": queue, "queue": queue})
-    parameters = [{"framework": name, "prompts": [first, second]} for name in [*SUPPORTS, "session"]]
+    parameters = [{"framework": name, "prompts": [first, second]} for name in [*SUPPORTS, "session", "cached"]]
     tasks = [client.submit(queue, each, max_attempts=1).id for each in parameters]
     for package, order in (tmp_path, "D"), (SOURCES, "E"):
         with worker(sys.executable, package):

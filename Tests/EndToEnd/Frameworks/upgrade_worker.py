@@ -5,7 +5,11 @@ from pathlib import Path
 
 import agents
 import amas
-from support_agents import SUPPORTS, OpenAISupport
+from amas.adapters.langgraph import install
+from langgraph.cache.memory import InMemoryCache
+from langgraph.graph import START, StateGraph
+from langgraph.types import CachePolicy
+from support_agents import SUPPORTS, LangGraphSupport, OpenAISupport
 
 QUEUE = sys.argv[1]
 DIRECTORY = Path(sys.argv[2])
@@ -26,9 +30,21 @@ class SessionSupport(OpenAISupport):
         return (await agents.Runner.run(self.agent(model=None), prompt, session=session)).final_output
 
 
+class CachedSupport(LangGraphSupport):
+    """Has a cache hit in the middle of a graph and one at its end. The release stores no checkpoint for them."""
+
+    async def run(self, prompt):
+        install()
+        builder = StateGraph(str).add_edge(START, "first").add_edge("first", "second").add_edge("second", "third")
+        for name in "first", "second", "third":
+            builder.add_node(name, lambda text: text, cache_policy=None if name == "second" else CachePolicy())
+        graph = builder.compile(cache=InMemoryCache())
+        return await super().run(await graph.ainvoke(await graph.ainvoke(prompt)))
+
+
 @worker.agent(QUEUE)
 async def chat(ctx):
-    support = {**SUPPORTS, "session": SessionSupport}[ctx.parameters["framework"]](effect)
+    support = {**SUPPORTS, "session": SessionSupport, "cached": CachedSupport}[ctx.parameters["framework"]](effect)
     return [await support.run(prompt) for prompt in ctx.parameters["prompts"]]
 
 

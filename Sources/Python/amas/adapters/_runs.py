@@ -116,12 +116,16 @@ class Unit(Opaque):
             refuse(f"the value of checkpoint {self._options.name!r} cannot be stored: {error}")
 
     def _result(self, stored: object) -> Any:
-        try:
-            return self._value if self.has_run else _objects.load(stored)
-        except Exception as error:
-            attempt = current()._attempt
-            problem = f"the stored value of checkpoint {self._options.name!r} cannot be restored: {error!r}"
-            attempt.suspend(attempt.guard.mismatch(problem))
+        return self._value if self.has_run else restore(self._options.name, stored)
+
+
+def restore(name: str, stored: object) -> Any:
+    try:
+        return _objects.load(stored)
+    except Exception as error:
+        attempt = current()._attempt
+        problem = f"the stored value of checkpoint {name!r} cannot be restored: {error!r}"
+        attempt.suspend(attempt.guard.mismatch(problem))
 
 
 def _own_name(*_: object) -> str:

@@ -12,11 +12,11 @@ import contextlib
 import dataclasses
 import functools
 import itertools
+import math
 import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from .._replay.current import Inside
 from ..checkpoint import RetryPolicy
 from ..context import current
 from ._versions import importing, requiring
@@ -36,11 +36,10 @@ with importing(PACKAGE):
         CONFIG_KEY_STREAM,
         RESUME,
         RETURN,
-        TASKS,
     )
     from langgraph.constants import TAG_HIDDEN
     from langgraph.errors import GraphInterrupt
-    from langgraph.pregel import _loop, _runner
+    from langgraph.pregel import _runner
     from langgraph.pregel._messages import ensure_message_ids
     from langgraph.pregel._retry import _checkpoint_ns_for_parent_command, _should_retry_on
     from langgraph.pregel.protocol import StreamProtocol
@@ -61,17 +60,14 @@ with importing(PACKAGE):
     )
     from ._langchain_outputs import OUTPUT, RESPONSES_KEY, count_again, has_output, stream_again, usage_in
     from ._langgraph_interrupts import answering
-    from ._langgraph_threads import claim_thread, watch_savers
+    from ._langgraph_runs import RUN_KEY, GraphRun, title_of, watch_loops
+    from ._langgraph_threads import watch_savers
     from ._recordings import Recording, items_before_failure, items_before_failure_async
-    from ._runs import Run, Unit, digest, diverge, label, refuse, wrap
+    from ._runs import Run, Unit, diverge, refuse, wrap
     from ._shared_state import public_fields, unchanged
 
 __all__ = ["gateway_model", "install"]
 
-RUN_KEY: str = "__amas_run"
-# An edge is a write to a channel whose name starts with one of these, and ends with the target.
-EDGE_PREFIXES: tuple[str, ...] = ("branch:to:", "join:")
-FINAL_STATES: tuple[str, ...] = ("done", "out_of_steps")
 _on_interrupt: Callable[[Any], object] | None = None
 
 
@@ -96,10 +92,7 @@ def gateway_model(name: str = "auto", **options: Any) -> BaseChatModel:
 
 @functools.cache
 def _wrap_framework() -> None:
-    wrap(_loop.SyncPregelLoop, "__enter__", _enter)
-    wrap(_loop.AsyncPregelLoop, "__aenter__", _enter_async)
-    wrap(_loop.SyncPregelLoop, "__exit__", _exit)
-    wrap(_loop.AsyncPregelLoop, "__aexit__", _exit_async)
+    watch_loops()
     wrap(_runner, "run_with_retry", _run_node, "task", "retry_policy")
     wrap(_runner, "arun_with_retry", _run_node_async, "task", "retry_policy")
     wrap(BaseTool, "run", run_tool, "tool_call_id")
@@ -118,86 +111,6 @@ def _write_to_memory(original: Original, store: Any, writes: object) -> Any:
     if writes and current()._attempt.branch().level.call:
         refuse("what a node writes to an InMemoryStore is not durable; use a store in a database")
     return original(store, writes)
-
-
-class _GraphRun(Run):
-    def __init__(self, loop: Any) -> None:
-        super().__init__()
-        self.channels: Any = loop.specs
-        self.nodes: Any = loop.nodes
-        # Only a node's function uses the cache, so that a replay has the same checkpoints whatever is cached by then.
-        self.cache: Any = loop.cache
-        loop.cache = None
-        self.breakpoints: dict[str, Any] = {"before": loop.interrupt_before, "after": loop.interrupt_after}
-        # The insides of the running nodes, by their paths. A `@task` belongs to the node that calls it.
-        self.open_nodes: dict[object, Run] = {}
-        if loop.checkpointer and not loop.is_nested:
-            claim_thread(loop.checkpointer, str(loop.config[CONF]["thread_id"]))
-        loop.interrupt_before = ()
-        loop.interrupt_after = ()
-        loop.config = patch_configurable(loop.config, {RUN_KEY: self})
-
-    def take_over_jobs(self, loop: Any) -> None:
-        """A graph submits a job whenever its reader waits. As the reader's own, they would vary in a replay."""
-        self._submit: Original = loop.submit
-        loop.submit = self._submit_inside
-
-    def _submit_inside(self, /, *args: object, **kwargs: object) -> object:
-        with Inside(self.branch):
-            return self._submit(*args, **kwargs)
-
-    def check_edges(self, name: str, step: int, writes: list[Any]) -> None:
-        """LangGraph ignores an edge to an unknown node, so the graph would end without its remaining nodes."""
-        for channel, value in writes:
-            if channel == TASKS and value.node not in self.nodes:
-                target = value.node
-            elif channel.startswith(EDGE_PREFIXES) and channel not in self.channels:
-                target = channel.rpartition(":")[2]
-            else:
-                continue
-            if not self._has_ended_at(f"{self.name} {step + 1} {label(target)}"):
-                diverge(f"the stored checkpoint {name!r} has an edge to the node {target!r}, which the graph lacks.")
-
-    def _has_ended_at(self, name: str) -> bool:
-        """A finished node that led to no other can be removed."""
-        entry = self.stored_part(name)
-        if not entry or "value" not in entry.content:
-            return False
-        channels = (channel for channel, _ in entry.content["value"]["writes"])
-        return not any(channel.startswith((TASKS, *EDGE_PREFIXES)) for channel in channels)
-
-
-def _enter(original: Original, loop: Any) -> Any:
-    run = _GraphRun(loop)
-    run.begin("graph", loop.input)
-    original(loop)
-    run.take_over_jobs(loop)
-    return loop
-
-
-async def _enter_async(original: Original, loop: Any) -> Any:
-    await _GraphRun(loop).begin_async("graph", loop.input)
-    return await original(loop)
-
-
-def _exit(original: Original, loop: Any, kind: type[BaseException] | None, *details: object) -> Any:
-    run = loop.config[CONF].get(RUN_KEY)
-    is_suppressed = original(loop, kind, *details)
-    if run and kind is GeneratorExit:
-        run.cancellation.store()
-    elif run and loop.status in FINAL_STATES:
-        run.end()
-    return is_suppressed
-
-
-async def _exit_async(original: Original, loop: Any, kind: type[BaseException] | None, *details: object) -> Any:
-    run = loop.config[CONF].get(RUN_KEY)
-    is_suppressed = await original(loop, kind, *details)
-    if run and kind in (GeneratorExit, asyncio.CancelledError):
-        await run.cancellation.store_async()
-    elif run and loop.status in FINAL_STATES:
-        await run.end_async()
-    return is_suppressed
 
 
 class _Node:
@@ -225,31 +138,30 @@ class _Node:
             policy._replace(retry_on=functools.partial(_applies, policy, is_from_tool=False)) for policy in policies
         ]
         self.task: Any = dataclasses.replace(task, retry_policy=others, config=patch_configurable(task.config, changes))
-        self._run: _GraphRun = task.config[CONF][RUN_KEY]
-        self.owner: Run = self._run.open_nodes.get(task.path[1], self._run)
-        self.cache: Any = self._run.cache if task.cache_key else None
+        self.run: GraphRun = task.config[CONF][RUN_KEY]
+        self.owner: Run = self.run.open_nodes.get(task.path[1], self.run)
+        self.cache: Any = self.run.cache if task.cache_key else None
 
     @contextlib.contextmanager
     def place(self) -> Iterator[str]:
         """Yields the name of the checkpoint."""
-        task = self.task
-        title = f"{task.config['metadata']['langgraph_step']} {label(task.name)}"
-        if task.path[1:] != (label(task.name),):
-            title += f" {digest(task.name, task.path)}"
-        with self.owner.part(title) as name:
+        with self.owner.part(title_of(self.task)) as name:
+            if self.cache is not None and self.run.has_unstored_cache_hits() and not self.owner.stored_part(name):
+                # What is stored after this node does not show that the node is new.
+                self.owner.branch.passed = math.inf
             self._pass_breakpoint("before", name)
             yield name
             self._pass_breakpoint("after", name)
 
     def _pass_breakpoint(self, side: str, name: str) -> None:
-        nodes = self._run.breakpoints[side] or ()
+        nodes = self.run.breakpoints[side] or ()
         if TAG_HIDDEN not in self.task.config.get("tags", ()) if nodes == "*" else self.task.name in nodes:
             current().request_approval(f"{name} {side}", f"Continue {side} {self.task.name}", {"node": self.task.name})
 
     @contextlib.contextmanager
     def recording(self) -> Iterator[dict[str, Any]]:
         """Yields the value of the checkpoint, which is complete at the end of the block."""
-        self._run.open_nodes[self.task.path] = Run("task")
+        self.run.open_nodes[self.task.path] = Run("task")
         recording = Recording(OUTPUT)
         self._output = recording.items
         try:
@@ -258,11 +170,12 @@ class _Node:
         except GraphInterrupt:
             refuse(f"the node {self.task.name!r} has raised an interrupt that is not durable; call interrupt()")
         finally:
-            del self._run.open_nodes[self.task.path]
+            del self.run.open_nodes[self.task.path]
         _check_approvals_reached(self.task.name)
         # Later nodes refer to messages by their IDs, which would otherwise be new in each replay.
-        ensure_message_ids(self._run.channels, self.task.writes)
+        ensure_message_ids(self.run.channels, self.task.writes)
         outcome["writes"] = [list(write) for write in self.task.writes if write[0] != RESUME]
+        outcome["shape"] = self.run.shape.describe(self.task, outcome["writes"])
         if self._responses:
             outcome["responses"] = self._responses
             # The reader may have left already, but a suspension lets the node finish and stores no cancellation.
@@ -282,21 +195,18 @@ class _Node:
 
     def _state_unchanged(self) -> contextlib.AbstractContextManager[None]:
         """The input shares its values with the channels, but a replay restores only what the node has written."""
-        shared = {name: value for name, value in public_fields(self.task.input).items() if name in self._run.channels}
+        shared = {name: value for name, value in public_fields(self.task.input).items() if name in self.run.channels}
         return unchanged(shared, "the graph's state", lambda name: name in dict(self.task.writes))
 
-    def echo(self, name: str, outcome: dict[str, Any]) -> Any:
+    def echo(self, outcome: dict[str, Any]) -> Any:
         """A runnable that repeats a replayed node's output in the graph's streams."""
-        self._run.check_edges(name, self.task.config["metadata"]["langgraph_step"], outcome["writes"])
 
         def repeat(_: object) -> object:
             for event in outcome.get("events", ()):
                 self._stream_writer(event)
             for response in outcome.get("responses", ()):
                 # The reader may have stopped the run at a certain token.
-                stream_again(
-                    response, in_chunks=self._run.cancellation.is_stored or outcome.get("may_be_unread", False)
-                )
+                stream_again(response, in_chunks=self.run.cancellation.is_stored or outcome.get("may_be_unread", False))
             count_again(outcome)
             return dict(outcome["writes"])
 
@@ -371,11 +281,14 @@ def _run_node(original: Original, task: Any, retry_policy: Any, *args: object, *
 
     with node.place() as name:
         unit = Unit(name, execute, retry=node.retry)
+        node.run.check_before_node(name)
         if items := items_before_failure(name):
             node.echo_unfinished(items)
         outcome = unit.run()
+        if not unit.has_run:
+            node.run.shape.check_node(name, task, outcome)
     if not unit.has_run:
-        node.echo(name, outcome).invoke(task.input, task.config)
+        node.echo(outcome).invoke(task.input, task.config)
     return node.finish(outcome)
 
 
@@ -393,10 +306,13 @@ async def _run_node_async(original: Original, task: Any, retry_policy: Any, *arg
     with node.place() as name:
         unit = Unit(name, execute, retry=node.retry)
         await node.owner.stop_if_cancelled(name)
+        await node.run.check_before_node_async(name)
         if items := await items_before_failure_async(name):
             # Sync callbacks must not run on the event loop.
             await asyncio.to_thread(node.echo_unfinished, items)
         outcome = await unit.run_async()
+        if not unit.has_run:
+            node.run.shape.check_node(name, task, outcome)
     if not unit.has_run:
-        await node.echo(name, outcome).ainvoke(task.input, task.config)
+        await node.echo(outcome).ainvoke(task.input, task.config)
     return node.finish(outcome)
