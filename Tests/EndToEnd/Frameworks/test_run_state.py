@@ -175,7 +175,7 @@ def test_a_cache_hit_that_the_release_has_not_stored_is_no_divergence(start, mon
     assert (run.result(), calls) == ("c", ["b"] if is_still_cached else ["b", "a"])
 
 
-def define_receipt(kind, is_new):
+def define_receipt(kind, is_new, has_private=True):
     """Defines the class at the top level, as the module of another release does."""
     global Receipt
 
@@ -184,6 +184,7 @@ def define_receipt(kind, is_new):
         if is_new:
             currency: str = "usd"
             notes: list = (dataclasses.field if kind == "dataclass" else pydantic.Field)(default_factory=list)
+        if is_new and has_private:
             _is_sent = False
 
     if kind != "model":
@@ -222,7 +223,7 @@ def test_a_class_that_is_nested_in_the_input_gains_defaults(start, effects, kind
     graph = builder.add_edge(START, "only").compile()
 
     def function(ctx):
-        define_receipt(kind, is_new=ctx.attempt > 1)
+        define_receipt(kind, is_new=ctx.attempt > 1, has_private=False)
         for order in "ABC":
             if order == "C":
                 ctx.request_approval("go on")

@@ -112,7 +112,7 @@ def _exits_of(task: Any) -> _Exits:
     return _Exits(static, len(routers), routes)
 
 
-def _infer_shape(exits: _Exits, writes: list[Any]) -> dict[str, object]:
+def _infer_shape(exits: _Exits, writes: list[Any]) -> dict[str, Any]:
     """For a node of an earlier release. It has written the edges of its command, static ones, then conditional ones."""
     edges = _edges_in(writes)
     static = exits.static.intersection(edges)

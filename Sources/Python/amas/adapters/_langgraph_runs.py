@@ -15,6 +15,7 @@ from langgraph.pregel import _loop
 
 from .._replay.current import Inside
 from .._replay.entry import Entry
+from .._replay.identity import Identity
 from ..context import current
 from ._langchain import Original
 from ._langgraph_changes import GraphShape
@@ -82,10 +83,10 @@ class GraphRun(Run):
         else:
             self.check_before_node(name)
 
-    def has_unstored_cache_hits(self) -> bool:
-        """Whether an earlier release has begun the run. It stored no checkpoint for a node that it found cached."""
+    def released_start(self) -> Identity | None:
+        """The identity of the run's first checkpoint, if an earlier release has stored it."""
         entry = self.stored_part(self.name)
-        return bool(entry and entry.identity and not entry.identity.notes.is_framework)
+        return entry.identity if entry and entry.identity and not entry.identity.notes.is_framework else None
 
 
 def title_of(task: Any) -> str:

@@ -17,6 +17,7 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from .._replay.identity import Identity
 from ..checkpoint import RetryPolicy
 from ..context import current
 from ._versions import importing, requiring
@@ -141,13 +142,14 @@ class _Node:
         self.run: GraphRun = task.config[CONF][RUN_KEY]
         self.owner: Run = self.run.open_nodes.get(task.path[1], self.run)
         self.cache: Any = self.run.cache if task.cache_key else None
+        # An earlier release stored no checkpoint for a cache hit, so in its runs a cached node may only seem new.
+        self._released_start: Identity | None = None if self.cache is None else self.run.released_start()
 
     @contextlib.contextmanager
     def place(self) -> Iterator[str]:
         """Yields the name of the checkpoint."""
         with self.owner.part(title_of(self.task)) as name:
-            if self.cache is not None and self.run.has_unstored_cache_hits() and not self.owner.stored_part(name):
-                # What is stored after this node does not show that the node is new.
+            if self._released_start and not self.owner.stored_part(name):
                 self.owner.branch.passed = math.inf
             self._pass_breakpoint("before", name)
             yield name
@@ -162,6 +164,10 @@ class _Node:
     def recording(self) -> Iterator[dict[str, Any]]:
         """Yields the value of the checkpoint, which is complete at the end of the block."""
         self.run.open_nodes[self.task.path] = Run("task")
+        if self._released_start:
+            # With a new ticket, the node would wait for the stored ones that follow it.
+            call = current()._attempt.branch().enclosing_calls()[0]
+            call.identity = call.identity._replace(ticket=self._released_start.ticket)
         recording = Recording(OUTPUT)
         self._output = recording.items
         try:
