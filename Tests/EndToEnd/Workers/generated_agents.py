@@ -138,6 +138,16 @@ class Hidden:
         return self._call()
 
 
+class Body:
+    """The function of a nested checkpoint. Its node stands for code, and so is no argument."""
+
+    def __init__(self, agent, node):
+        self._run = lambda scope, previous: agent.run(node, scope, previous)
+
+    def __call__(self, scope, previous):
+        return self._run(scope, previous)
+
+
 def named(name, style, label):
     return amas.Checkpoint(name, key=label) if style == "key" else name
 
@@ -239,7 +249,7 @@ class ThreadedAgent:
                 with self.ctx.branch(name):
                     return self.run(children[0], label, previous)
             case "nested" | "in checkpoint":
-                return self.ctx.step(name, self.run, children[0], label, previous)
+                return self.ctx.step(name, Body(self, children[0]), label, previous)
             case "parallel" | "group" | "in task":
                 with ThreadPoolExecutor(len(children)) as pool:
                     return "+".join(pool.map(lambda child: self.run(child, label, previous), children))
@@ -326,7 +336,7 @@ class AsyncAgent:
                 with self.ctx.branch(name):
                     return await self.run(children[0], label, previous)
             case "nested" | "in checkpoint":
-                return await self.ctx.astep(name, self.run, children[0], label, previous)
+                return await self.ctx.astep(name, Body(self, children[0]), label, previous)
             case "parallel" | "in task":
                 return "+".join(await asyncio.gather(*(self.run(child, label, previous) for child in children)))
             case "group":

@@ -303,6 +303,74 @@ def test_a_removed_call_does_not_leave_its_value_to_a_later_one(deployment):
     assert run.result() == ["welcome", 1, "invoice"]
 
 
+@pytest.mark.parametrize(("branches", "status"), [(1, "completed"), (2, "failed")])
+def test_equal_calls_of_a_renamed_task_keep_their_order_or_diverge(deployment, branches, status):
+    async def old(ctx):
+        return [await ctx.areceive("user") for _ in range(2)]
+
+    async def new(ctx):
+        return await old(ctx)
+
+    async def agent(ctx):
+        messages = await asyncio.gather(*map(old if ctx.version == "1" else new, [ctx] * branches))
+        await ctx.areceive("go")
+        return messages
+
+    run = deployment.start(agent)
+    for number in range(2 * branches):
+        run.send("user", number)
+    deployment.deploy(agent, "2")
+    run.send("go", 1)
+    assert run.status == status
+    assert deployment.has_diverged or run.result() == [[0, 1]]
+
+
+def test_a_job_that_starts_late_in_the_replay_keeps_its_stored_path(deployment):
+    def agent_with(outer):
+        def agent(ctx):
+            with ThreadPoolExecutor(2) as pool:
+                first = pool.submit(ctx.receive, "go")
+                if ctx.attempt > 1:
+                    first.result()
+                pool.submit(deployment.script(f"{outer} around charge, receive paid"), ctx).result()
+
+        return agent
+
+    run = deployment.start(agent_with("order"))
+    deployment.deploy(agent_with("purchase"))
+    run.send("go", 1)
+    assert (deployment.has_diverged, deployment.effects) == (True, ["charge"])
+
+
+def test_a_moved_task_takes_no_message_beside_a_divergence(deployment):
+    async def billing(ctx):
+        await asyncio.sleep(0.2)
+        await ctx.areceive(f"paid {ctx.version}")
+
+    async def agent(ctx):
+        await asyncio.gather(ctx.areceive("go"), billing(ctx))
+
+    run = deployment.start(agent)
+    deployment.deploy(agent, "2")
+    run.send("go", 1)
+    assert (deployment.has_diverged, run.checkpoints, len(run._task.mailbox)) == (True, {}, 1)
+
+
+def test_a_loop_with_one_stored_call_notices_other_arguments_at_its_second(deployment):
+    def agent(ctx):
+        while message := ctx.receive("user"):
+            ctx.step("reply", deployment.effects.append, f"{message} {ctx.version}")
+
+    run = deployment.start(agent)
+    run.send("user", "one")
+    deployment.deploy(agent, "2")
+    run.send("user", "two")
+    assert deployment.has_diverged
+    deployment.deploy(agent, "1")
+    run.resume()
+    assert deployment.effects == ["one 1", "two 1"]
+
+
 def test_calls_that_move_out_of_an_unfinished_checkpoint(deployment):
     run = deployment.start(deployment.script("order around charge, receive go"))
     deployment.deploy(deployment.script("order around", "charge", "receive go"), "2")

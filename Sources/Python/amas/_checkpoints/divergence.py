@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from typing import NoReturn, Protocol
 
 from .._output.log_buffer import LogBuffer
+from .._replay.entry import Entry
 from .._replay.history import History
 from .._replay.marks import RUN_TRACK, Mark
 from .._replay.stored_path import Place, StoredPath, Survey, earliest, place_of
@@ -104,11 +105,16 @@ class Guard:
 
     def check_call(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
         """Running a failed, reserved or unfinished checkpoint again is nothing new."""
-        if not call.entry and not self.path.has_marks_inside(call):
+        if self.path.has_marks_inside(call):
+            return
+        if not call.entry:
             yield from self.check_new_call(call, may_wait, takes_message)
-            if isinstance(divergence := self._attempt.suspension, Diverged):
-                # Any other suspension lets the running checkpoints make further calls.
-                self._attempt.suspend(divergence)
+        elif may_wait and self._has_moved(call.entry):
+            # Its outcome replaces the stored identity, which the old code needs if another branch diverges.
+            yield from self.await_other_branches()
+        if isinstance(divergence := self._attempt.suspension, Diverged):
+            # Any other suspension lets the running checkpoints make further calls.
+            self._attempt.suspend(divergence)
 
     def check_new_call(
         self, call: Call, may_wait: bool, takes_message: bool = False, ends_attempt: bool = False
@@ -122,6 +128,8 @@ class Guard:
         is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
         if is_in_run or ((self.is_strict or takes_message) and not self.has_read_cancellation):
             yield from self._enforce(action, may_wait)
+            if may_wait and call.has_key:
+                self._refuse_repetition(call, action)
             return
         if notes.is_framework:
             # It may be a stored run or tool under another name.
@@ -146,7 +154,13 @@ class Guard:
             yield from self._decide(action.only(self._is_from_other_version), may_wait)
 
     def check_match(self, call: Call) -> None:
-        """A checkpoint that new code has removed must not become that of a later call with the same name."""
+        """Refuses the guesses of the matcher that only hold for unchanged code."""
+        if call.is_matched_by_chance and self._has_moved(call.entry):
+            problem = (
+                f"the replay has diverged: {call.identity.describe()} is in another task or thread than before, and "
+                f"cannot tell whether the stored checkpoint {call.name!r} is its own."
+            )
+            self._attempt.suspend(Diverged(f"{problem} {ADVICE}"))
         mark = self.path.passed_over(call)
         if mark and call.is_matched_by_name and self._is_from_other_version(mark):
             problem = (
@@ -222,6 +236,18 @@ class Guard:
     def _is_from_other_version(self, mark: Mark) -> bool:
         return self.is_strict and mark.identity is not None and mark.notes.version != self.version
 
+    def _has_moved(self, stored: Entry | Mark | None) -> bool:
+        """Whether a worker that had a version, and another one, has stored it."""
+        identity = stored.identity if stored else None
+        return self.is_strict and identity is not None and identity.notes.version not in ("", self.version)
+
+    def _refuse_repetition(self, call: Call, action: Action) -> None:
+        """The matcher has left an equal checkpoint to another branch, which in the new code does something else."""
+        with self._attempt.lease.lock:
+            mark = earliest(filter(self._has_moved, self.path.unreached_twins(call)))
+        if mark:
+            self._attempt.suspend(Diverged(f"{action.describe_divergence(mark)} {ADVICE}"))
+
     def _suspect(self, action: Action) -> bool:
         level = action.place.branch.level
         with self._attempt.lease.lock:
@@ -238,10 +264,11 @@ class Guard:
         if action.ends_attempt and not may_wait and (self._suspects or self.is_any_branch_replaying()):
             self.deferred.add(action)
         if may_wait and self.is_strict:
-            yield from self.await_other_branches()
-            # They may have left marks to this branch.
-            if self._has(Survey.expected, action):
-                yield from self._decide(action, may_wait)
+            for delay in self.await_other_branches():
+                yield delay
+                # They may have left marks to this branch.
+                if self._has(Survey.expected, action):
+                    yield from self._decide(action, may_wait)
 
     def _decide(self, action: Action, may_wait: bool) -> Delays:
         """Returns once no mark is ahead of the action, or fails the step."""

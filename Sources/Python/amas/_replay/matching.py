@@ -156,8 +156,11 @@ class Matcher:
                 return self._take(call, twin)
         if may_wait:
             return False
-        for twin in twins:
+        # A branch whose path has changed must get its equal calls, such as a chat's waits, in their order.
+        in_place = [twin for twin in twins if _identity(twin).occurrence == call.identity.occurrence]
+        for twin in in_place + twins:
             if call.has_data or not self._is_running(_identity(twin).path, call.branch):
+                call.is_matched_by_chance = in_place != [twin] and _identity(twin).path not in self._level.branches
                 return self._take(call, twin)
         return self._allocate(call)
 

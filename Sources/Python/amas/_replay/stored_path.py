@@ -87,17 +87,18 @@ class Survey:
         branch = place.branch
         yield from self.own(place)
         yield from self._ahead(branch, [Relation.INHERITED, Relation.FAILED], place.passed, place)
+        passed = max(place.passed, branch.passed_above)
         for ancestor in _ancestors(branch):
             if branch.has_passed_call:
                 return
-            yield from self._ahead(ancestor, [Relation.OWN], max(place.passed, ancestor.passed_below), place)
-            yield from self._ahead(ancestor, [Relation.INHERITED], place.passed, place)
+            yield from self._ahead(ancestor, [Relation.OWN], max(passed, ancestor.passed_below), place)
+            yield from self._ahead(ancestor, [Relation.INHERITED], passed, place)
             branch = ancestor
 
     def of_ancestors(self, place: Place) -> Iterator[Mark]:
         """What the branch's ancestors stored later, either beside it or after they had joined it."""
         for ancestor in _ancestors(place.branch):
-            passed = max(place.passed, ancestor.passed_below)
+            passed = max(place.passed, place.branch.passed_above, ancestor.passed_below)
             yield from self._ahead(ancestor, [Relation.OWN, Relation.INHERITED], passed, place)
 
     def _ahead(self, branch: Branch, relations: list[Relation], passed: float, place: Place) -> Iterator[Mark]:
@@ -154,6 +155,14 @@ class StoredPath:
         pattern = re.compile(rf"(^|:){re.escape(name)}(\[|$)")
         return any(mark.identity and pattern.search(mark.identity.base) for mark in self.marks())
 
+    def unreached_twins(self, call: Call) -> Iterator[Mark]:
+        """The marks of any branch with the call's name and arguments, which may have been stored beside it."""
+        for track in self._tracks.get(call.identity.prefix, {}).values():
+            for mark in track.after(call.branch.follower.passed_above if call.branch.path else call.passed):
+                stored = mark.identity
+                if stored and stored.base == call.identity.base and stored.digests == call.identity.digests:
+                    yield mark
+
     def has_tracks(self, level: Level) -> bool:
         return bool(self._tracks.get(level.prefix))
 
@@ -166,13 +175,14 @@ class StoredPath:
     def is_replaying(self, branch: Branch) -> bool:
         """Whether an earlier attempt got further in this level than the caller's branch has."""
         level = self._levels.get(branch.level.prefix)
-        marks = level.after(branch.follower.passed) if level else ()
+        marks = level.after(max(branch.follower.passed, branch.follower.passed_above)) if level else ()
         return any(not mark.is_unwinding or handled_error(branch) is not None for mark in marks)
 
     def passed_over(self, call: Call) -> Mark | None:
         """The call's mark, if its branch had already got beyond that."""
         mark = self._marks.checkpoints.get(call.name)
-        return mark if mark and mark.is_required and not mark.is_unwinding and mark.sequence < call.passed else None
+        passed = max(call.passed, call.branch.follower.passed_above)
+        return mark if mark and mark.is_required and not mark.is_unwinding and mark.sequence < passed else None
 
     def reach(self, call: Call, is_approval: bool = False) -> None:
         """Call it as soon as the call has its name."""
@@ -209,6 +219,7 @@ class StoredPath:
         self.progress += sequence < math.inf
         branch.follower.has_strayed = is_stray
         if not is_stray:
+            branch.follower.passed_alone = max(branch.follower.passed_alone, sequence)
             branch.follower.note_passed(sequence)
 
 

@@ -162,6 +162,10 @@ class Branch:
         self.passed: float = 0
         # The same, with its running descendants.
         self.passed_below: float = 0
+        # The same, without descendants. A child starts from this, because a sibling may finish before it starts.
+        self.passed_alone: float = 0
+        # What its ancestors had passed when it started.
+        self.passed_above: float = 0
         self.has_passed_call: bool = False
         self.follows_other_track: bool = False
         # True if its latest call ran although the replay had diverged.
@@ -217,7 +221,9 @@ class Branch:
             if self.scope:
                 child.scope = self.scope
                 child.track = f"{self.follower.track}.{digest(path)}"
-            child.passed = self.follower.passed
+            child.passed = self.follower.passed_alone
+            child.passed_alone = self.follower.passed_alone
+            child.passed_above = max(self.follower.passed, self.follower.passed_above)
             child.has_strayed = self.follower.has_strayed
             child.handled_error = handled_error(self)
             self.level.followers[child.track] = child
@@ -339,6 +345,8 @@ class Call:
         self.is_first_of_name: bool = False
         # True if it has got a checkpoint of other arguments, because its name is used once.
         self.is_matched_by_name: bool = False
+        # True if it has got one of several equal checkpoints of branches that this attempt does not have.
+        self.is_matched_by_chance: bool = False
         # True while a replay could give the name, and so the idempotency key, to another call.
         self.needs_reservation: bool = False
         self.is_reserved: bool = False

@@ -153,6 +153,7 @@ class Run:
         # A run can start further work at any time, so no fork of its caller covers that.
         self.branch.fork = None
         self.branch.passed = 0
+        self.branch.passed_above = 0
         self._counts: dict[str, int] = {}
         self._set_name(name)
 
