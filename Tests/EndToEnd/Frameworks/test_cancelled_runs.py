@@ -7,6 +7,8 @@ import agents
 import pytest
 from amas.adapters.langgraph import gateway_model, install
 from langchain_core.language_models import GenericFakeChatModel
+from langchain_core.messages import AIMessageChunk
+from langchain_core.outputs import ChatGenerationChunk
 from langgraph.config import get_stream_writer
 from langgraph.graph import START, MessagesState, StateGraph
 from scripted import orders, script
@@ -54,6 +56,26 @@ def test_a_turn_that_was_cut_off_streams_its_text_again(replayed, model, effects
     model.held = 1
     assert "Turn 1. ".startswith(replayed(lambda _: first_text(SUPPORTS[framework](effects.record).stream(PROMPT))))
     assert (effects, len(model.requests)) == ([], 1)
+
+
+def test_a_model_that_loses_its_cancellation_stops_at_its_next_token(replayed):
+    class LosesCancellation(GenericFakeChatModel):
+        async def _astream(self, *_, **__):
+            yield ChatGenerationChunk(message=AIMessageChunk("first"))
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.Event().wait()
+            yield ChatGenerationChunk(message=AIMessageChunk("second"))
+            went_on.append(True)
+
+    async def node(_):
+        await LosesCancellation(messages=iter([])).ainvoke("Hello")
+
+    async def function(_):
+        message, _ = await first_text(graph_of(node).astream({"messages": []}, stream_mode="messages"))
+        return message.text
+
+    went_on = []
+    assert (replayed(function), went_on) == ("first", [])
 
 
 @pytest.mark.parametrize("is_at_once", [True, False])

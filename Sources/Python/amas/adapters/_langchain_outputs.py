@@ -2,6 +2,7 @@
 
 # mypy: disable-error-code="import-not-found, misc, no-any-return"
 
+import asyncio
 from collections.abc import Iterator
 from typing import Any
 
@@ -13,7 +14,7 @@ from langchain_core.runnables import ensure_config
 from langgraph._internal._constants import CONF
 from langgraph.constants import TAG_NOSTREAM
 
-from .._replay.current import Inside
+from .._replay.current import Inside, current_branch, is_on_event_loop
 from ..context import current
 from ._recordings import Recording, record
 
@@ -36,6 +37,11 @@ class ResponseRecorder(BaseCallbackHandler):
         callbacks.handlers = [self, *callbacks.handlers]
 
     def on_llm_new_token(self, token: object, *, chunk: Any = None, **_: object) -> None:
+        branch = current_branch()
+        if branch and branch.level.call and branch.level.call.is_cancelled and is_on_event_loop():
+            # LangChain reads each chunk with `asyncio.wait_for`, which before Python 3.12 loses a cancellation that
+            # arrives together with the chunk.
+            raise asyncio.CancelledError
         message = self._response["message"]
         if isinstance(chunk, ChatGenerationChunk) and "tool_calls" not in message:
             message["content"] += chunk.text
