@@ -57,12 +57,16 @@ class Checkpoint:
 
     With a `key`, such as an order's ID, the name and the key alone identify the call, whatever its arguments and its
     branch. An attempt can use each pair once.
+
+    Without a key, a call does not get what another version has stored for other arguments, because that may have been
+    another call. `may_change` says that it is the same one. Unlike a key, it can be added while tasks wait.
     """
 
     name: str
     retry: RetryPolicy | None = None
     returns: object = None
     key: Key | None = None
+    may_change: bool = False
 
     def _label(self) -> str:
         return self.name if self.key is None else f"{self.name}[{label_of(self.key, 'the key of a checkpoint')}]"

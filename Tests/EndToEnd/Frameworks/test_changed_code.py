@@ -205,6 +205,14 @@ def test_changed_edges_of_a_finished_node_diverge(check_divergence, graph_of, bo
     check_divergence(lambda _, is_new: graph_of(*(new if is_new else old).split(", ")).invoke({}), version, "abc")
 
 
+@pytest.mark.parametrize("both_formats", ["released"], indirect=True)
+@pytest.mark.parametrize(("new", "warns"), [(["a review", "b"], False), (["a", "b review"], True)])
+def test_a_released_node_reports_an_edge_that_the_graph_lacks(start, graph_of, both_formats, caplog, new, warns):
+    run = start(lambda ctx: graph_of(*(["a review", "b"] if ctx.attempt == 1 else new)).invoke({}), interrupt=False)
+    run.approve()
+    assert ("an edge to the node 'review', which the graph does not declare" in caplog.text) == warns
+
+
 def test_a_removed_edge_between_remaining_nodes_diverges(check_divergence, graph_of):
     paths = ["b", "a review"], ["a review b"]
     check_divergence(lambda _, is_new: graph_of(*paths[is_new]).invoke({}), None, "ab")

@@ -3,6 +3,8 @@
 import copy
 import random
 
+from generated_agents import NAMES
+
 EDITS = ["insert", "remove", "rename", "wrap", "reorder"]
 WRAPPERS = ["in checkpoint", "in branch", "in task"]
 # The nodes with one call for each label, which can be its key.
@@ -10,11 +12,13 @@ KEYED = ["effect", "fallback", "delay", "timeout"]
 
 
 def editable(node):
-    """Gives each place in the code a name or a key of its own. A replay cannot tell equal calls apart."""
+    """Names repeat, except where the calls look the same. No replay can tell which of two equal calls was removed."""
     kind, label, name, style, *children = node
     if kind in KEYED and style == "hidden":
         return [kind, label, name, "key"]
-    return ["block" if kind == "sequence" else kind, label, f"{name} {label}", style, *map(editable, children)]
+    if style == "hidden":
+        name = f"{name} {label}"
+    return ["block" if kind == "sequence" else kind, label, name, style, *map(editable, children)]
 
 
 def nodes_of(node):
@@ -33,7 +37,7 @@ def edited(program, edit, seed):
     node = choices.choice(nodes[1:])
     match edit:
         case "insert":
-            pair = [list(node), ["effect", "inserted", "inserted", "argument"]]
+            pair = [list(node), ["effect", "inserted", choices.choice([*NAMES, "inserted"]), "argument"]]
             node[:] = ["block", "", "", "", *choices.sample(pair, 2)]
         case "remove":
             node[:] = ["block", "", "", ""]

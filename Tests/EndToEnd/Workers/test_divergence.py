@@ -287,20 +287,72 @@ def test_a_fallback_for_a_stored_error_stays_on_the_path(deployment):
     assert (deployment.has_diverged, deployment.effects) == (True, ["bank"])
 
 
-def test_a_removed_call_does_not_leave_its_value_to_a_later_one(deployment):
-    def call(ctx, text):
-        return ctx.step("mail", str, text)
+def welcome():
+    return "welcome"
 
-    def old(ctx):
-        return [call(ctx, "welcome"), ctx.receive("go"), call(ctx, "invoice")]
 
-    run = deployment.start(old)
-    deployment.deploy(lambda ctx: [ctx.receive("go"), call(ctx, "invoice")], "2")
-    run.send("go", 1)
+def invoice():
+    return "invoice"
+
+
+CALLS_OF_ONE_NAME = {
+    "arguments": lambda ctx, text: ctx.step("mail", str, text),
+    "functions": lambda ctx, text: ctx.step("mail", welcome if text == "welcome" else invoice),
+    "children": lambda ctx, text: ctx.spawn("child", {"mail": text}) and text,
+}
+
+
+@pytest.mark.parametrize("call", CALLS_OF_ONE_NAME.values(), ids=CALLS_OF_ONE_NAME)
+@pytest.mark.parametrize("waits", [True, False])
+@pytest.mark.parametrize("first_version", ["1", None])
+def test_a_removed_call_does_not_leave_its_value_to_a_later_one(deployment, call, waits, first_version):
+    def agent(ctx):
+        first = call(ctx, "welcome") if ctx.version != "2" else None
+        if waits:
+            ctx.receive("go")
+        elif ctx.attempt == 1:
+            raise amas.NonRetryableError("stop")
+        return [first, call(ctx, "invoice")]
+
+    run = deployment.start(agent, first_version)
+    deployment.deploy(agent, "2")
+    if waits:
+        run.send("go", 1)
+    else:
+        run.resume()
     assert deployment.has_diverged
-    deployment.deploy(old, "1")
+    deployment.deploy(agent, "1")
     run.resume()
-    assert run.result() == ["welcome", 1, "invoice"]
+    assert run.result() == ["welcome", "invoice"]
+
+
+def test_a_call_can_declare_that_its_arguments_may_change(deployment):
+    def agent(ctx):
+        draft = ctx.step(amas.Checkpoint("draft", may_change=ctx.version == "3"), str, f"prompt {ctx.version}")
+        return [draft, ctx.receive("go")]
+
+    run = deployment.start(agent)
+    deployment.deploy(agent, "2")
+    run.send("go", 1)
+    assert deployment.has_diverged and "amas.Checkpoint('draft', may_change=True)" in run.error
+    deployment.deploy(agent, "3")
+    run.resume()
+    assert run.result() == ["prompt 1", 1]
+
+
+def test_the_function_of_a_checkpoint_before_a_wait_can_be_renamed(deployment):
+    run = deployment.start(lambda ctx: [ctx.step("mail", welcome), ctx.receive("go")])
+    deployment.deploy(lambda ctx: [ctx.step("mail", invoice), ctx.receive("go")], "2")
+    run.send("go", 1)
+    assert run.result() == ["welcome", 1]
+
+
+@pytest.mark.parametrize(("details", "has_diverged"), [({}, True), ({"order": 7}, False)])
+def test_an_approval_without_details_keeps_its_subject(deployment, details, has_diverged):
+    run = deployment.start(lambda ctx: ctx.request_approval("ok", "send a reminder", details).reason)
+    deployment.deploy(lambda ctx: ctx.request_approval("ok", "close the account", details).reason, "2")
+    run.approve()
+    assert (run.status, deployment.has_diverged) == ("failed" if has_diverged else "completed", has_diverged)
 
 
 @pytest.mark.parametrize(("branches", "status"), [(1, "completed"), (2, "failed")])
@@ -356,7 +408,7 @@ def test_a_moved_task_takes_no_message_beside_a_divergence(deployment):
     assert (deployment.has_diverged, run.checkpoints, len(run._task.mailbox)) == (True, {}, 1)
 
 
-def test_a_loop_with_one_stored_call_notices_other_arguments_at_its_second(deployment):
+def test_a_loop_with_one_stored_call_notices_other_arguments(deployment):
     def agent(ctx):
         while message := ctx.receive("user"):
             ctx.step("reply", deployment.effects.append, f"{message} {ctx.version}")

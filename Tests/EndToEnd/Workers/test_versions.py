@@ -141,7 +141,8 @@ def test_a_dry_replay_reports_errors_and_what_it_cannot_check(queue):
         return ctx.receive("go")
 
     def agent_with(number):
-        return lambda ctx: [ctx.step("total", abs, number), ctx.step("outer", wait, ctx)]
+        total = amas.Checkpoint("total", may_change=True)
+        return lambda ctx: [ctx.step(total, abs, number), ctx.step("outer", wait, ctx)]
 
     task_id = queue.start(agent_with(1))
     outcome, message = queue.dry_run(task_id, agent_with(2))

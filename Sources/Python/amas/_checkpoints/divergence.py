@@ -11,10 +11,12 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import NoReturn, Protocol
 
+from .._digests.fingerprint import MUTATED
 from .._output.log_buffer import LogBuffer
 from .._replay.entry import Entry
 from .._replay.history import History
 from .._replay.marks import RUN_TRACK, Mark
+from .._replay.mismatch import describe_change
 from .._replay.stored_path import Place, StoredPath, Survey, earliest, place_of
 from .._replay.tree import UNKNOWN, Branch, Call, Level, digest
 from .._transport.endpoints import log
@@ -161,13 +163,19 @@ class Guard:
                 f"cannot tell whether the stored checkpoint {call.name!r} is its own."
             )
             self._attempt.suspend(Diverged(f"{problem} {ADVICE}"))
-        mark = self.path.passed_over(call)
-        if mark and call.is_matched_by_name and self._is_from_other_version(mark):
-            problem = (
-                f"the replay has diverged: it has passed over {mark.describe()}, and a later call of that name would "
-                "get its value. Give the later call another name."
-            )
-            self._attempt.suspend(Diverged(f"{problem} {ADVICE}"))
+        mark = self.path.mark_of(call)
+        if mark and mark.identity and self._is_from_other_version(mark) and self._may_be_other_call(call, mark):
+            problem = describe_change(call, mark.identity, mark.describe())
+            self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
+
+    def check_subject(self, call: Call) -> None:
+        """For an approval without details, whose subject is all that a user has seen."""
+        mark = self.path.mark_of(call, is_approval=True)
+        if not mark or not mark.identity or not self._is_from_other_version(mark):
+            return
+        if mark.identity.digests.plain != call.identity.digests.plain:
+            problem = f"the request at {call.identity.site} has another subject than {mark.describe()}, and no details."
+            self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
 
     def decide_deferred(self) -> Delays:
         """Every interrupted branch waits here, so that its parent does not cancel those that still replay."""
@@ -240,6 +248,19 @@ class Guard:
         """Whether a worker that had a version, and another one, has stored it."""
         identity = stored.identity if stored else None
         return self.is_strict and identity is not None and identity.notes.version not in ("", self.version)
+
+    def _may_be_other_call(self, call: Call, mark: Mark) -> bool:
+        """If the code has lost the call that stored the mark, the matcher gives it to the next call of its name."""
+        if call.options.may_change or _is_in_run(call.branch):
+            return False
+        if call.is_matched_by_name:
+            return True
+        if not mark.is_required or mark.is_framework or not mark.identity:
+            return False
+        # The function's name or incidental data may differ, as long as the calls around it confirm its place.
+        is_equal = mark.identity.digests.content in (call.identity.digests.content, MUTATED)
+        with self._attempt.lease.lock:
+            return not is_equal and not self.path.is_in_place(call, mark)
 
     def _refuse_repetition(self, call: Call, action: Action) -> None:
         """The matcher has left an equal checkpoint to another branch, which in the new code does something else."""

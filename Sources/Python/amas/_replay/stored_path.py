@@ -178,15 +178,19 @@ class StoredPath:
         marks = level.after(max(branch.follower.passed, branch.follower.passed_above)) if level else ()
         return any(not mark.is_unwinding or handled_error(branch) is not None for mark in marks)
 
-    def passed_over(self, call: Call) -> Mark | None:
-        """The call's mark, if its branch had already got beyond that."""
-        mark = self._marks.checkpoints.get(call.name)
-        passed = max(call.passed, call.branch.follower.passed_above)
-        return mark if mark and mark.is_required and not mark.is_unwinding and mark.sequence < passed else None
+    def mark_of(self, call: Call, is_approval: bool = False) -> Mark | None:
+        return (self._marks.approvals if is_approval else self._marks.checkpoints).get(call.name)
+
+    def is_in_place(self, call: Call, mark: Mark) -> bool:
+        """Whether the branch has not got beyond the call's mark, and the replay has yet to reach a later one."""
+        if mark.sequence < max(call.passed, call.branch.follower.passed_above) and not mark.is_unwinding:
+            return False
+        later = self._levels[mark.prefix].after(mark.sequence)
+        return self.has_marks_inside(call) or any(each.is_required for each in later)
 
     def reach(self, call: Call, is_approval: bool = False) -> None:
         """Call it as soon as the call has its name."""
-        mark = (self._marks.approvals if is_approval else self._marks.checkpoints).get(call.name)
+        mark = self.mark_of(call, is_approval)
         if not mark or mark.is_reached:
             return
         mark.is_reached = True

@@ -37,6 +37,8 @@ def request(
     arguments = (details or subject,) if branch.path == UNKNOWN else (subject, details)
     call = Call(Checkpoint(name), branch, request, arguments, {}, site)
     _name(attempt, call)
+    if not details:
+        attempt.guard.check_subject(call)
     decision = attempt.history.decisions.get(call.name, {})
     # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.
     if json.dumps(decision.get("details"), sort_keys=True) == json.dumps(details, sort_keys=True):
@@ -57,7 +59,7 @@ def request(
     attempt.guard.hold(_clearance(attempt, call, details))
     with attempt.lease.lock:
         if attempt.suspension is None:
-            attempt.before_completion = functools.partial(_record_owner, attempt, store, call, is_on_event_loop())
+            attempt.before_completion = functools.partial(_record_owner, attempt, store, call)
         attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details, **terms}})
 
 
@@ -88,7 +90,7 @@ def _name(attempt: Attempt, call: Call) -> None:
         attempt.suspend(attempt.guard.mismatch(error))
 
 
-def _record_owner(attempt: Attempt, store: Store, call: Call, is_async: bool) -> None:
+def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     """Without this, the first branch to request that name in the replay would get the approval."""
     store.prepare(call)
     name = APPROVAL_PREFIX + call.name
@@ -97,8 +99,8 @@ def _record_owner(attempt: Attempt, store: Store, call: Call, is_async: bool) ->
         call.branch.level.call and attempt.lease.job.get("cancel_grace_seconds")
     )
     notes = call.identity.notes
-    # With a version, the time of the request bounds a replay's wait for a timeout before it.
-    has_notes = notes.is_unwinding or notes.is_stray or (is_async and notes.version)
+    # With a version, a replay compares the subject, and the request's time bounds its wait for a timeout before it.
+    has_notes = notes.is_unwinding or notes.is_stray or notes.version
     if (is_needed or has_notes) and not call.entry and len(name.encode()) <= NAME_BYTES:
         fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
         attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

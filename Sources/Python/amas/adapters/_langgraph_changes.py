@@ -6,6 +6,7 @@ model. So each node is stored with what it has relied on.
 
 # mypy: disable-error-code="import-not-found, misc, no-any-return"
 
+import logging
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -20,6 +21,8 @@ from ._runs import diverge, label
 # An edge is a write to a channel whose name starts with one of these, and ends with the target.
 EDGE_PREFIX: str = "branch:to:"
 JOIN_PREFIX: str = "join:"
+
+_log: logging.Logger = logging.getLogger("amas.replay")
 
 
 class _Exits(NamedTuple):
@@ -61,6 +64,8 @@ class GraphShape:
     def check_node(self, name: str, task: Any, outcome: dict[str, Any]) -> None:
         for problem in self._problems(task, outcome):
             diverge(f"the stored checkpoint {name!r} {problem}.")
+        if "shape" not in outcome and "command" not in outcome:
+            _warn_of_undeclared_edges(name, task, outcome["writes"])
         for message in _messages_in(outcome["writes"]):
             if isinstance(message, ToolMessage):
                 self._lost_tools.pop(message.tool_call_id, None)
@@ -119,6 +124,21 @@ def _infer_shape(exits: _Exits, writes: list[Any]) -> dict[str, Any]:
     if static and not exits.routers:
         static.update(edges[-len(static) :])
     return {"edges": static, "routers": exits.routers}
+
+
+def _warn_of_undeclared_edges(name: str, task: Any, writes: list[Any]) -> None:
+    """Without a stored shape, a removed edge looks like a command's `goto`, whose task must be able to finish."""
+    exits = _exits_of(task)
+    if exits.routes is None:
+        return
+    for channel in sorted(set(_edges_in(writes)) - exits.static - exits.routes):
+        _log.warning(
+            "%s: the stored checkpoint %r has %s, which the graph does not declare. The replay follows it. Unless the "
+            "node has returned it in a Command, the graph has changed.",
+            current().task_id,
+            name,
+            _describe(channel),
+        )
 
 
 def _edges_in(writes: Any) -> list[str]:

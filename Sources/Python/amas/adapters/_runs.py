@@ -90,7 +90,7 @@ class Unit(Opaque):
         self.has_run: bool = False
         # True if a replay calls the user's callbacks with the stored output.
         self.repeats_callbacks: bool = False
-        self._options: Checkpoint = FrameworkCheckpoint(name, retry)
+        self._options: Checkpoint = FrameworkCheckpoint(name, retry, may_change=not identity)
         self._function: Callable[[], Any] = function
         self._identity: tuple[object, ...] = identity
         self._value: object = None
