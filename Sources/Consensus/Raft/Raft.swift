@@ -351,6 +351,8 @@ public struct Raft: Hashable, Sendable {
     /// When this node last heard the leader; its own time if it leads, which it only does while a quorum answers. Nil without one.
     public var lastContactWithLeader: Tick? { role == .leader ? now : leader == nil ? nil : lastLeaderContact }
     public var membership: Membership { log.membership }
+    /// The index of the entry, or of the snapshot, that `membership` comes from.
+    public var membershipIndex: LogIndex { log.membershipIndex }
     public var lastLog: LogPosition { log.last }
     public var firstIndex: LogIndex { log.base.index.next }
     /// The lowest index from which on the entries up to `end` have at most so many bytes together.

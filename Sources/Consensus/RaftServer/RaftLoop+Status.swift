@@ -61,7 +61,7 @@ extension RaftLoop {
                     hasLostMajority: hasLostMajority, halted: halted, logTrouble: logTrouble,
                     stalledThread: halted == nil && watchdog.isStalled ? .apply : nil,
                     hasApplyBacklog: hasApplyBacklog, uncommittedBytes: raft.uncommittedBytes,
-                    refusedMessages: raft.refusedMessages),
+                    refusedMessages: raft.refusedMessages, membershipIndex: raft.membershipIndex),
                 peerContacts: raft.peers.map { moment(of: $0.lastContact) },
                 leaderContact: halted == nil ? raft.lastContactWithLeader.map { moment(of: $0) } : nil,
                 publishedAt: now))

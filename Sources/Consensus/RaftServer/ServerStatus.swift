@@ -41,6 +41,8 @@ public struct ServerStatus: Sendable {
     public var uncommittedBytes = 0
     /// Messages that no correct member sends, dropped since the start.
     public var refusedMessages: UInt64 = 0
+    /// The index of the entry that `membership` comes from.
+    public var membershipIndex = LogIndex.zero
     /// Since the server said this: much only while its thread gets no turn.
     public var millisecondsOld: UInt64 = 0
 }

@@ -100,6 +100,22 @@ struct MemberTests {
         #expect(founded.cluster.state.members.allSatisfy { $0.role == .voter && $0.isSettled })
     }
 
+    @Test("a leader that has not applied a removal yet does not add the member again", arguments: [true, false])
+    func planWaitsForApply(isReplacement: Bool) throws {
+        var founded = try Founded(version: 5)
+        if isReplacement {
+            try founded.replace(3, with: 4)
+            try founded.configure(.join(NodeID(4)))
+        }
+        let lagging = founded.cluster.state
+        if !isReplacement { try founded.remove(3) }
+        try founded.configure(isReplacement ? .replace(NodeID(3), with: NodeID(4)) : .remove([NodeID(3)]))
+        let index = founded.cluster.state.index
+        #expect(MembershipPlan.next(founded.membership, at: index, lagging) == nil)
+        try founded.add(5)
+        #expect(MembershipPlan.next(founded.membership, at: index, founded.cluster.state) == .join(NodeID(5)))
+    }
+
     @Test("a newcomer's address can be corrected until it has come; not before version 5")
     func correctedAddress() throws {
         var older = try Founded(version: 4)

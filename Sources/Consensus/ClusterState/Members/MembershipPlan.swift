@@ -2,9 +2,16 @@ public import Raft
 
 /// The next step from Raft's membership to the one that is wanted.
 public enum MembershipPlan {
+    /// A configuration is in force before it is applied. Until then the state may still want a member that the
+    /// configuration has removed, and a plan would add it again.
+    public static func next(_ membership: Membership, at index: LogIndex, _ state: ClusterState) -> MembershipChange? {
+        guard state.index >= index else { return nil }
+        return next(membership, state.members, busy: state.leavingMembers)
+    }
+
     /// Nil if nothing is to be done now. Votes for members that join are given by Raft itself.
     /// - Parameter busy: members that shall leave, and do not yet: until then they forward what their clients ask.
-    public static func next(
+    static func next(
         _ membership: Membership, _ members: [MemberView], busy: [NodeID]
     ) -> MembershipChange? {
         guard !membership.isJoint else { return nil }

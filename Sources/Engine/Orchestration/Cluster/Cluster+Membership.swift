@@ -34,8 +34,7 @@ extension Cluster {
     func reconcileMembers(_ status: ServerStatus, _ state: ClusterState) {
         guard state.machineVersion >= ClusterState.membersSince else { return }
         guard !state.members.isEmpty else { return foundMembers(status.membership, state) }
-        guard let change = MembershipPlan.next(status.membership, state.members, busy: state.leavingMembers)
-        else {
+        guard let change = MembershipPlan.next(status.membership, at: status.membershipIndex, state) else {
             reconciliation.note(refusal: nil)
             return
         }

@@ -188,6 +188,14 @@ extension ClusterRoutes {
                 : "to change it, run amas cluster remove \(id) first"
             return Problem(.membersRefused, "member \(id) already exists; \(advice)")
         }
+        if rejection == .changeInFlight,
+            let other = cluster.state.members.first(where: { !$0.isSettled && !change.subjects.contains($0.id) })
+        {
+            let activity = other.wanted == nil ? "leaving" : "joining"
+            return Problem(
+                .membersRefused,
+                "another membership change is in progress: member \(other.id) is \(activity); retry when it has finished")
+        }
         if rejection == .stale {
             return Problem(
                 .membersRefused, "the cluster has another data directory (incarnation) on record for this member")

@@ -34,7 +34,7 @@ extension Process {
     func reconcileMembers() {
         guard world.membersByCommand, machine.machineVersion >= ClusterState.membersSince else { return }
         guard !machine.members.isEmpty else { return foundMembers() }
-        let next = MembershipPlan.next(raft.membership, machine.members, busy: machine.leavingMembers)
+        let next = MembershipPlan.next(raft.membership, at: raft.membershipIndex, machine)
         if let next { step(.changeMembership(0, next)) }
     }
 
