@@ -44,6 +44,18 @@ struct PromptStepsTests {
         #expect(try cluster.task("a").record.failure.reasonCode == .poison)
     }
 
+    @Test("a second death counts only if that node has reported the task's start", arguments: [false, true])
+    func secondDeath(hasStarted: Bool) throws {
+        var cluster = try Cluster(nodes: 3, version: ClusterState.confirmedRestartSince)
+        try cluster.submit("a")
+        try cluster.leave(try #require(try cluster.task("a").assignment).node.rawValue)
+        #expect(try cluster.status("a") == .assigned)
+        if hasStarted { try cluster.start("a", steps: [0]) }
+        try cluster.leave(try #require(try cluster.task("a").assignment).node.rawValue)
+        #expect(try cluster.status("a") == (hasStarted ? .failed : .assigned))
+        #expect(try cluster.task("a").record.nodeDeaths == (hasStarted ? 2 : 1))
+    }
+
     @Test("a step that needs approval is asked for, not begun")
     func approval() throws {
         var cluster = try Cluster(nodes: 1, version: ClusterState.promptStepsSince)

@@ -63,6 +63,8 @@ extension ClusterState {
         guard machineVersion >= Self.promptStepsSince else { return }
         for case .assigned(let key, _) in entry.assignments {
             guard var record = tables.tasks[key], record.status == .assigned else { continue }
+            // Its next node may have died in the same failure, and must not count as a second death.
+            if record.nodeDeaths > 0, machineVersion >= Self.confirmedRestartSince { continue }
             let spec = spec(of: key)
             guard entry.movesLeft >= spec.steps.count else { return }
             markStarted(key, &record, spec)

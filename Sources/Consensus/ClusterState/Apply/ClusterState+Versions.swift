@@ -101,6 +101,8 @@ extension ClusterState {
 
     /// A reseal replaces the file of a large checkpoint by a copy, which earlier builds neither find nor keep.
     public static let resealSince: UInt32 = 13
+    /// After a node death, a task counts as running only once its next node has reported the start.
+    public static let confirmedRestartSince: UInt32 = 13
     /// Versions of workers, deployments and dry replays. A started step keeps its agent's prompt and model.
     public static let workerVersionsSince: UInt32 = 13
 

@@ -138,14 +138,14 @@ extension Cluster {
                 }))
     }
 
-    /// Who was not heard since this node leads, such as the leader before it, has seen nothing of this term. 0 if
-    /// nobody knows.
+    /// The last entry that the node can have applied: it has acknowledged it, and it is committed. A node that was not
+    /// heard in this term, such as the previous leader, has seen nothing of it. 0 if unknown.
     private func lastSeenIndex(of node: NodeID, _ status: ServerStatus) -> UInt64 {
         let state = machine.state
         guard state.machineVersion >= ClusterState.promptStepsSince, state.term == status.standing.term,
-            state.termBegan > .zero, status.peers.first(where: { $0.id == node })?.match == .zero
+            state.termBegan > .zero, let match = status.peers.first(where: { $0.id == node })?.match
         else { return 0 }
-        return state.termBegan.rawValue - 1
+        return match == .zero ? state.termBegan.rawValue - 1 : min(match, status.commitIndex).rawValue
     }
 
     /// Proposes until the state shows that this node has left, or there is no hope of it.
