@@ -39,6 +39,11 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         _ configuration: RaftServerConfiguration, machine: Machine, callbacks: RaftServerCallbacks, logger: Logger
     ) throws(ServerStartError) -> RaftServer {
         let recovery = try ServerRecovery.run(configuration, machine: machine)
+        for snapshot in recovery.damagedSnapshots {
+            logger.error(
+                "a damaged snapshot was set aside, and the state is rebuilt from the log; check the disk",
+                metadata: ["reason": "\(snapshot.reason)", "path": "\(snapshot.path)"])
+        }
         return RaftServer(configuration, machine: machine, recovery: recovery, callbacks: callbacks, logger: logger)
     }
 

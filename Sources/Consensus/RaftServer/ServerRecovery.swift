@@ -27,6 +27,7 @@ struct ServerRecovery {
     var storedSnapshot: SnapshotStore.Stored?
     var restored: Raft.Restored
     var crashes: CrashGuard
+    var damagedSnapshots: [(reason: String, path: String)]
 
     var lastPosition: LogPosition {
         restored.entries.last.map { LogPosition(index: $0.index, term: $0.term) } ?? restored.base
@@ -55,8 +56,11 @@ struct ServerRecovery {
         machine.use(payloads)
         let store = SnapshotStore(folder: configuration.folder, payloads: payloads)
         let stored: SnapshotStore.Stored?
+        var damaged: [(reason: String, path: String)] = []
         do {
-            stored = try store.newest(beforeLogFrom: LogIndex(opened.recovered.base.index))
+            stored = try store.newest(beforeLogFrom: LogIndex(opened.recovered.base.index)) { failure, path in
+                damaged.append((failure.description, path))
+            }
             try stored?.install(into: machine)
         } catch SnapshotStore.Failure.damaged(let path, let reason) {
             throw .untrusted(
@@ -86,7 +90,7 @@ struct ServerRecovery {
         return ServerRecovery(
             identity: identity,
             log: LogWriter.OpenedOnce(opened.log), store: store, payloads: payloads, storedSnapshot: stored,
-            restored: restored, crashes: crashes)
+            restored: restored, crashes: crashes, damagedSnapshots: damaged)
     }
 
     static func openStorage(

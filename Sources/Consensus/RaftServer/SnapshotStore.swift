@@ -132,8 +132,9 @@ final class SnapshotStore: Sendable {
 
     /// The newest whole snapshot from which a log goes on that begins after `base`; nil before the first. A damaged one is passed
     /// over, and kept under another name for whoever wants to know why, if an older one or the whole log can stand in for it.
+    /// - Parameter setAside: receives the fault and the new path of each damaged one.
     /// - Throws: `Failure.damaged` if nothing can.
-    func newest(beforeLogFrom base: LogIndex) throws -> Stored? {
+    func newest(beforeLogFrom base: LogIndex, setAside: (Failure, String) -> Void = { _, _ in }) throws -> Stored? {
         unlink(writingPath)
         unlink(receivingPath)
         var damaged: [(name: String, failure: Failure)] = []
@@ -147,7 +148,11 @@ final class SnapshotStore: Sendable {
             }
         }
         if let first = damaged.first, (found?.descriptor.position.index ?? .zero) < base { throw first.failure }
-        for (name, _) in damaged { rename("\(folder)/\(name)", "\(folder)/damaged-\(name)") }
+        for (name, failure) in damaged {
+            let path = "\(folder)/damaged-\(name)"
+            rename("\(folder)/\(name)", path)
+            setAside(failure, path)
+        }
         return found
     }
 

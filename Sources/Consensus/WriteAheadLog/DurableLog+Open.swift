@@ -26,7 +26,7 @@ extension DurableLog {
         let (end, recovered) = try recover(storage, identity: identity, owner: owner, limits: limits, sequences)
         let (file, repaired) = try repair(storage, end, leftovers: names.filter(PreparedSpare.names.contains))
         identity.boot = identity.boot == 0 ? max(1, firstBoot) : identity.boot + 1
-        try identity.write(to: storage)
+        try identity.update(in: storage)
         let log = DurableLog(
             storage: storage, identity: identity, owner: owner, limits: limits, end: repaired, activeFile: file)
         return Opened(identity: identity, recovered: recovered, log: log)

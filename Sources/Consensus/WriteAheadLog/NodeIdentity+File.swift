@@ -73,6 +73,23 @@ extension NodeIdentity {
         }
     }
 
+    /// On a full disk this overwrites the file in place, which is atomic because it has one sector.
+    func update(in storage: any LogStorage) throws(WriteAheadLogError) {
+        do throws(WriteAheadLogError) {
+            return try write(to: storage)
+        } catch {
+            guard case .noSpace = error else { throw error }
+        }
+        do throws(StorageError) {
+            let file = try storage.open(Self.fileName)
+            try file.write(label, at: 0)
+            try file.sync()
+            try storage.syncDirectory()
+        } catch {
+            throw error.isNoSpace ? .noSpace(error) : .failed(error)
+        }
+    }
+
     private var label: LabelSector {
         var label = LabelSector(magic: Self.magic)
         // Folders from before it was written have zero here, and were made as their configuration says.

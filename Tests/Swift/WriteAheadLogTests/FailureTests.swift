@@ -81,6 +81,17 @@ struct FailureTests {
         #expect(log.sparePreparation() != nil, "the work is offered again")
     }
 
+    @Test("a log opens on a full disk, and each start gets a new boot number")
+    func opensWithoutSpace() throws {
+        let disk = VirtualDisk()
+        try TestLog.open(disk).log.write([.vote(term: 3, votedFor: 0)])
+        disk.failure = { _, operation, _ in operation == .create || operation == .reserve ? ENOSPC : nil }
+        for boot: UInt64 in [2, 3] {
+            let opened = try TestLog.open(disk)
+            #expect(opened.identity.boot == boot && opened.recovered.vote.term == 3)
+        }
+    }
+
     @Test("data that was read but never synced is written again before it is reported")
     func unsyncedButSeen() throws {
         let disk = VirtualDisk()

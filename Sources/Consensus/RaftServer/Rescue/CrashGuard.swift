@@ -15,7 +15,8 @@ struct CrashGuard {
     init(folder: String, snapshot: LogIndex) throws {
         let found = try CrashFile.read(folder)
         let record = found.pruned(coveredBy: snapshot)
-        if record != found { try CrashFile.write(record, folder) }
+        // A full disk must not prevent the start, and the next start prunes the record again.
+        if record != found { try? CrashFile.write(record, folder) }
         file = try CrashFile.open(folder)
         suspects = record.suspects
         skipped = record.skipped

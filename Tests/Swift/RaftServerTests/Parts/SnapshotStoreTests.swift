@@ -89,7 +89,10 @@ struct SnapshotStoreTests {
             try FileManager.default.moveItem(atPath: kept, toPath: older.path)
             try flipByte(in: newer.path)
             #expect(throws: SnapshotStore.Failure.self) { try store.newest(beforeLogFrom: LogIndex(6)) }
-            #expect(try store.newest(beforeLogFrom: LogIndex(5)) == older)
+            var setAside: [String] = []
+            let found = try store.newest(beforeLogFrom: LogIndex(5)) { _, path in setAside.append(path) }
+            #expect(found == older)
+            #expect(setAside.map { FileManager.default.fileExists(atPath: $0) } == [true])
             // The damaged one no longer counts as the newest.
             #expect(try store.save(Self.descriptor(7), image: Bytes(bytes: [7])) != nil)
         }
