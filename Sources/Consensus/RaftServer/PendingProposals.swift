@@ -10,7 +10,8 @@ final class PendingProposals<Outcome: Sendable>: Sendable {
 
     private struct Pending {
         var bytes: [UInt8]
-        var deadline: MonotonicTime
+        /// Nil if it waits for its outcome however long that takes.
+        var deadline: MonotonicTime?
         /// How often it has set out for a leader.
         var submissions: UInt64 = 1
         var resubmit: MonotonicTime
@@ -58,14 +59,15 @@ final class PendingProposals<Outcome: Sendable>: Sendable {
 
     /// Registers the proposal of a reserved sequence. Its answer comes by whatever ends the wait.
     func register(
-        _ sequence: UInt64, bytes: [UInt8], now: MonotonicTime, answer: @escaping @Sendable (Answer) -> Void
+        _ sequence: UInt64, bytes: [UInt8], now: MonotonicTime, untilApplied: Bool = false,
+        answer: @escaping @Sendable (Answer) -> Void
     ) {
         let stopped: RequestError? = state.withLock { state in
             precondition(state.pending[sequence] != nil || state.stopped != nil, "a sequence is reserved first")
             if let stopped = state.stopped { return stopped }
             state.bytes += bytes.count
             state.pending[sequence] = Pending(
-                bytes: bytes, deadline: now.adding(milliseconds: limits.holdMilliseconds),
+                bytes: bytes, deadline: untilApplied ? nil : now.adding(milliseconds: limits.holdMilliseconds),
                 resubmit: now.adding(milliseconds: limits.resubmitAfterMilliseconds), answer: answer)
             return nil
         }
@@ -122,7 +124,8 @@ final class PendingProposals<Outcome: Sendable>: Sendable {
             for (sequence, _) in due {
                 guard var pending = state.pending[sequence] ?? nil else { continue }
                 pending.submissions += 1
-                pending.doublings = onlyOverdue ? min(pending.doublings + 1, Self.maximumDoublings) : 0
+                let most = pending.deadline == nil ? Self.maximumDoublingsUntilApplied : Self.maximumDoublings
+                pending.doublings = onlyOverdue ? min(pending.doublings + 1, most) : 0
                 pending.resubmit = now.adding(milliseconds: limits.resubmitAfterMilliseconds << pending.doublings)
                 state.pending[sequence] = pending
             }
@@ -131,15 +134,17 @@ final class PendingProposals<Outcome: Sendable>: Sendable {
     }
 
     private static var maximumDoublings: UInt64 { 6 }
+    /// Such a proposal holds back the floor, so it must not wait long after an outage.
+    private static var maximumDoublingsUntilApplied: UInt64 { 2 }
 
     /// Fails what has been held too long.
     func expire(now: MonotonicTime) {
-        failAll(.timedOut) { $0.deadline <= now }
+        failAll(.timedOut) { pending in pending.deadline.map { $0 <= now } ?? false }
     }
 
-    /// Fails everything that waits; new proposals go on.
+    /// Fails everything that has a deadline; new proposals go on.
     func failAll(_ error: RequestError) {
-        failAll(error) { _ in true }
+        failAll(error) { $0.deadline != nil }
     }
 
     private func failAll(_ error: RequestError, where isDue: (Pending) -> Bool) {
@@ -153,7 +158,7 @@ final class PendingProposals<Outcome: Sendable>: Sendable {
     /// Fails everything, now and from now on.
     func stop(_ error: RequestError) {
         state.withLock { $0.stopped = error }
-        failAll(error)
+        failAll(error) { _ in true }
     }
 
     var count: Int { state.withLock { $0.pending.count } }

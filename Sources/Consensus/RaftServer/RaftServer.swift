@@ -275,15 +275,17 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
     /// Proposes a command and waits until this node has applied it. Held through elections. A caller that is cancelled waits no
     /// longer; what it proposed may take effect all the same.
     /// - Parameter encode: makes the encoded envelope for the session, sequence and floor it is given.
+    /// - Parameter untilApplied: it neither times out nor fails with the quorum, so its outcome is never unknown.
     /// - Returns: the outcome, the same one however often the command travelled.
     public func propose(
+        untilApplied: Bool = false,
         _ encode: (Envelope.Session, _ sequence: UInt64, _ floor: UInt64) throws(RequestError) -> [UInt8]
     ) async throws(RequestError) -> Machine.Outcome {
         let (sequence, bytes) = try prepare(encode)
         let proposals = proposals
         let answer = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                submit(sequence, bytes) { continuation.resume(returning: $0) }
+                submit(sequence, bytes, untilApplied: untilApplied) { continuation.resume(returning: $0) }
                 // Concurrent proposals form a batch while the Raft thread wakes up.
                 if proposals.count == 1 { mailbox.handleOrWake() } else { mailbox.wake() }
                 // A cancellation that came before the registration has found nothing to end.
@@ -332,12 +334,12 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
     }
 
     private func submit(
-        _ sequence: UInt64, _ bytes: [UInt8],
+        _ sequence: UInt64, _ bytes: [UInt8], untilApplied: Bool = false,
         _ completion: @escaping @Sendable (Result<Machine.Outcome, RequestError>) -> Void
     ) {
         let begun = MonotonicTime.now
         let answered = callbacks.answered
-        proposals.register(sequence, bytes: bytes, now: begun) { answer in
+        proposals.register(sequence, bytes: bytes, now: begun, untilApplied: untilApplied) { answer in
             answered(.proposal, MonotonicTime.now.microseconds - begun.microseconds, answer.error)
             completion(answer)
         }

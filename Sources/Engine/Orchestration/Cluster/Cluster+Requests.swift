@@ -25,6 +25,16 @@ extension Cluster {
         _ body: Command.OneOf_Body, tenant: String = Cluster.defaultTenant, act: Act? = nil,
         despiteCongestion: Bool = false
     ) async throws(RequestError) -> Outcome {
+        try await propose(body, tenant: tenant, act: act, despiteCongestion: despiteCongestion, untilApplied: false)
+    }
+
+    public func proposeUntilApplied(_ body: Command.OneOf_Body, tenant: String) async throws(RequestError) -> Outcome {
+        try await propose(body, tenant: tenant, act: nil, despiteCongestion: false, untilApplied: true)
+    }
+
+    private func propose(
+        _ body: Command.OneOf_Body, tenant: String, act: Act?, despiteCongestion: Bool, untilApplied: Bool
+    ) async throws(RequestError) -> Outcome {
         if let halted { throw .stopped(reason: halted.reason) }
         try await waitForSession()
         let command = command(body, askedForBy: act)
@@ -35,7 +45,8 @@ extension Cluster {
         let span = current?.startSpan("raft.propose", ofKind: .producer, ["amas.command": .string(body.name)])
         let trace = (span?.traceContext ?? current).map(Envelope.Trace.init) ?? .none
         do throws(RequestError) {
-            let outcome = try await server.propose { session, sequence, floor throws(RequestError) in
+            let outcome = try await server.propose(untilApplied: untilApplied) {
+                session, sequence, floor throws(RequestError) in
                 try Self.encode(
                     command, session: session, sequence: sequence, floor: floor, tenant: tenant, trace: trace)
             }

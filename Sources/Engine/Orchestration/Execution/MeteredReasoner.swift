@@ -61,7 +61,6 @@ struct MeteredReasoner: Reasoner {
         return try? await reserver.reserve(oneOf: costs, for: timeout)
     }
 
-    /// A proposal without an outcome is not repeated, and the cost is then booked with the step's result.
     private func book(freeing reservation: UInt64) async {
         var command = UsageReported()
         command.taskID = run.key.id
@@ -69,7 +68,7 @@ struct MeteredReasoner: Reasoner {
         command.isCurrent = true
         command.reservation = reservation
         command.usage = run.expenses.spent(by: ordinal) ?? StepUsage()
-        guard case .success(.task) = await run.proposeToTheEnd(.usageReported(command)) else { return }
+        await CostBooking(cluster: run.cluster, tenant: run.key.tenant).book(command)
         run.expenses.subtract(command.usage, from: ordinal)
     }
 

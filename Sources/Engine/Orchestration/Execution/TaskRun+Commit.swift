@@ -34,7 +34,7 @@ extension TaskRun {
         return holder
     }
 
-    /// Proposes until there is an outcome. A proposal that was given up may have taken effect; then the repetition is told so.
+    /// Proposes until there is an outcome.
     ///
     /// Also in a run that was cancelled: whether a result came before its cancellation, and what it has cost, is for the log to say.
     func commit(_ body: Command.OneOf_Body) async -> CommitResult {
@@ -89,7 +89,7 @@ extension TaskRun {
         if Task.isCancelled, isStopping() { return .failure(.cancelled) }
         let proposal = Task { [cluster, tenant = key.tenant] () async -> Result<Outcome, RequestError> in
             do throws(RequestError) {
-                return .success(try await cluster.propose(body, tenant: tenant))
+                return .success(try await cluster.proposeUntilApplied(body, tenant: tenant))
             } catch {
                 return .failure(error)
             }

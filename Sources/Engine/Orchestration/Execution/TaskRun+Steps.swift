@@ -299,14 +299,14 @@ extension TaskRun {
     func bookExpenses() async {
         for (ordinal, usage) in expenses.unbooked where usage.inputTokens + usage.outputTokens + usage.costMicroUsd > 0
         {
-            _ = await proposeToTheEnd(
-                .usageReported(
-                    .with {
-                        $0.taskID = key.id
-                        $0.epoch = epoch.rawValue
-                        $0.step = ordinal
-                        $0.usage = usage
-                    }))
+            // A stopping node does not wait for its proposals, so a step's result may yet bring this cost.
+            if Task.isCancelled, isStopping() { return }
+            var report = UsageReported()
+            report.taskID = key.id
+            report.epoch = epoch.rawValue
+            report.step = ordinal
+            report.usage = usage
+            await CostBooking(cluster: cluster, tenant: key.tenant).book(report)
         }
     }
 }

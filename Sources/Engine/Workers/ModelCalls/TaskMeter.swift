@@ -176,9 +176,7 @@ package struct TaskMeter: Sendable {
         command.usage.inputTokens = UInt64(clamping: call.usage.input)
         command.usage.outputTokens = UInt64(clamping: call.usage.output)
         command.usage.costMicroUsd = UInt64(clamping: call.cost.amount)
-        // In a task of its own: the call is paid for even if its client has gone.
-        await Task { [command] in _ = try? await cluster.propose(.usageReported(command), tenant: key.tenant, act: nil)
-        }.value
+        await CostBooking(cluster: cluster, tenant: key.tenant).book(command)
     }
 }
 

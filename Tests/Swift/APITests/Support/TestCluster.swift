@@ -116,6 +116,10 @@ final class TestCluster: ClusterService {
 
     func name(of node: NodeID) -> String { "n\(node)" }
 
+    func proposeUntilApplied(_ body: Command.OneOf_Body, tenant: String) async throws(RequestError) -> Outcome {
+        try await propose(body, tenant: tenant, act: nil)
+    }
+
     func propose(
         _ body: Command.OneOf_Body, tenant: String, act: Act?, despiteCongestion: Bool
     ) async throws(RequestError) -> Outcome {

@@ -8,17 +8,31 @@ struct PendingProposalsTests {
     typealias Pending = PendingProposals<Int>
 
     /// Registers one and waits until it is there.
-    private func waiting(_ pending: Pending, at now: MonotonicTime) async throws -> (
+    private func waiting(_ pending: Pending, at now: MonotonicTime, untilApplied: Bool = false) async throws -> (
         UInt64, Task<Pending.Answer, Never>
     ) {
         let (sequence, _) = try pending.reserve().get()
         let task = Task {
             await withCheckedContinuation { answer in
-                pending.register(sequence, bytes: [1], now: now) { answer.resume(returning: $0) }
+                pending.register(sequence, bytes: [1], now: now, untilApplied: untilApplied) {
+                    answer.resume(returning: $0)
+                }
             }
         }
         await condition { pending.isRegistered(sequence) }
         return (sequence, task)
+    }
+
+    @Test("one that waits until it is applied outlasts timeouts and the quorum, but no stop", arguments: [false, true])
+    func waitsUntilApplied(stops: Bool) async throws {
+        let pending = Pending(limits: ServerLimits())
+        let (sequence, answer) = try await waiting(pending, at: .now, untilApplied: true)
+        pending.expire(now: MonotonicTime.now.adding(milliseconds: 3_600_000))
+        pending.failAll(.noQuorum)
+        #expect(pending.toSubmit(now: .now, onlyOverdue: false) == [[1]])
+        if stops { pending.stop(.stopped(reason: "test")) } else { pending.complete(sequence, 7) }
+        let expected: Pending.Answer = stops ? .failure(.stopped(reason: "test")) : .success(7)
+        #expect(await answer.value == expected)
     }
 
     @Test("refused the only time it was submitted, it had no effect")
