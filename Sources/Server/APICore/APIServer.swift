@@ -44,7 +44,9 @@ public final class APIServer: Sendable {
         let origins = CrossOrigin(allowed: configuration.allowedOrigins, groups: groups)
         func listener(_ address: PeerAddress, _ routes: [Route]) -> Listener {
             let responder = Responder(
-                context: context, table: RouteTable(contract.completed(routes).map(authorizer.guarded)),
+                context: context,
+                table: RouteTable(
+                    contract.completed(routes).map { authorizer.guarded($0).awaitingRecovery(of: context.cluster) }),
                 origins: origins,
                 serviceLevels: serviceLevels,
                 nodeName: configuration.showsNode ? context.cluster.name(of: context.cluster.identity.node) : nil)

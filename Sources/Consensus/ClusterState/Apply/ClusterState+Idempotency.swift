@@ -50,6 +50,15 @@ extension ClusterState {
         return tables.idempotency[key] != nil
     }
 
+    /// The task of an accepted request with this key and this body.
+    public func firstOutcome(of idempotency: IdempotencyKey, tenant: String) -> (task: TaskKey, revision: Revision)? {
+        guard tenant.utf8.count <= TaskKey.maximumTenantBytes, let key = tableKey(of: idempotency, tenant: tenant),
+            let first = tables.idempotency[key], first.bodyDigest == idempotency.bodyDigest, first.madeID.isEmpty,
+            let task = TaskKey(tenant: tenant, id: first.taskID)
+        else { return nil }
+        return (task, Revision(rawValue: first.revision))
+    }
+
     /// Carries out a command that makes something other than a task, unless its key says that it was done.
     ///
     /// - Parameter id: of what it makes.

@@ -169,3 +169,8 @@ extension StorageError {
         }
     }
 }
+
+extension Problem {
+    /// Whether the same request might be accepted in another state of the cluster.
+    package var dependsOnState: Bool { [404, 409, 422].contains(code.status) }
+}

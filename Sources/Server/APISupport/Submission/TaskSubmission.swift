@@ -83,7 +83,12 @@ package final class TaskSubmission: RequestHandler {
     private func checkAndPropose(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem)
         -> TaskCommands.Accepted
     {
-        var submission = try await submission(call).command
+        var submission: SubmitTask
+        do throws(Problem) {
+            submission = try await self.submission(call).command
+        } catch {
+            return try commands.firstOutcome(under: idempotency, call, despite: error)
+        }
         if let idempotency { submission.idempotency = idempotency }
         return try await commands.propose(Provable(.submit(submission)), call)
     }
@@ -180,8 +185,9 @@ extension TaskSubmission {
         do throws(Problem) {
             return try await read(in: seen)
         } catch {
-            guard error.code != .notReady, let fresh = try? await cluster.read(.strong), fresh.revision > seen.revision
-            else { throw error }
+            guard error.dependsOnState else { throw error }
+            let fresh = try await newest()
+            guard fresh.revision > seen.revision else { throw error }
             return try await read(in: fresh)
         }
     }

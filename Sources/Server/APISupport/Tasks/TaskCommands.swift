@@ -24,6 +24,18 @@ package struct TaskCommands: RequestHandler {
         return try await triggered(try await propose(Provable(.execute(command)), call))
     }
 
+    /// A repeated request gets its first outcome, even if the checks before its proposal fail by now.
+    /// - Throws: `problem`, for a request that is not repeated or has lost a permission.
+    package func firstOutcome(under idempotency: IdempotencyKey?, _ call: Call, despite problem: Problem)
+        throws(Problem) -> Accepted
+    {
+        guard problem.dependsOnState, let idempotency,
+            let first = cluster.state.firstOutcome(of: idempotency, tenant: call.tenant)
+        else { throw problem }
+        metrics.idempotencyReplays.increment()
+        return Accepted(key: first.task, revision: first.revision, isReplayed: true)
+    }
+
     /// Names the caller's share if that is why admission has refused.
     func explained(_ problem: Problem, to call: Call) -> Problem {
         guard problem.code == .overloaded, cluster.state.exceedsShare(call.caller.name) else { return problem }

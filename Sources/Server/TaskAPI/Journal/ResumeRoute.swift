@@ -62,13 +62,17 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         try state.require(version: ClusterState.journalSince, for: "resuming a task")
         let task = try await commands.tasks.document(key, state, isStrong: true)
         if !command.resumption.from.isEmpty { command.resumption.step = try ordinal(ofStep: step, in: task) }
-        if !command.resumption.version.isEmpty { try checkVersionChoice(for: task, call, in: state) }
         command.taskID = key.id
         command.requestedBy = call.caller.name
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         let live = state.task(key)?.record
-        if live == nil || live?.hasRestore == true && task.status.isTerminal {
-            try await checkStoredParts(of: task, command.resumption, in: state)
+        do throws(Problem) {
+            if !command.resumption.version.isEmpty { try checkVersionChoice(for: task, call, in: state) }
+            if live == nil || live?.hasRestore == true && task.status.isTerminal {
+                try await checkStoredParts(of: task, command.resumption, in: state)
+            }
+        } catch {
+            return try await commands.triggered(commands.firstOutcome(under: idempotency(call), call, despite: error))
         }
         do throws(Problem) {
             let accepted = try await commands.propose(Provable(.execute(command)), call)

@@ -23,7 +23,11 @@ extension TaskRoutes {
         if !request.isEmpty { try cluster.state.requireWorkers(for: "request") }
         var command = StepDecided()
         command.taskID = key.id
-        command.stepID = try await waitingStep(of: key, named: step)
+        do throws(Problem) {
+            command.stepID = try await waitingStep(of: key, named: step)
+        } catch {
+            return try await commands.triggered(commands.firstOutcome(under: idempotency(call), call, despite: error))
+        }
         command.isApproved = isApproved
         command.decidedBy = call.caller.name
         command.reason = reason
