@@ -8,9 +8,15 @@ public struct KnownAgents: Sendable {
     /// keeps all that has left the cluster's since.
     public let made: [AgentView]
 
-    public init(_ builtIn: AgentCatalog, in state: ClusterState, tenant: String, scope: TeamScope? = nil) {
+    /// - Parameter parentScope: for a child task, what the agent of its parent may use.
+    public init(
+        _ builtIn: AgentCatalog, in state: ClusterState, tenant: String, scope: TeamScope? = nil,
+        parentScope: TeamScope? = nil
+    ) {
         self.builtIn = builtIn
-        made = state.agents(tenant: tenant).filter { $0.record.isUsable(in: scope) }
+        made = state.agents(tenant: tenant).filter {
+            $0.record.isUsable(in: scope) && $0.record.isUsable(in: parentScope)
+        }
     }
 
     /// The agent of a step, with the prompt and the model that the step started with.

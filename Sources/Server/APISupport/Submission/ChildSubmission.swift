@@ -37,7 +37,7 @@ package struct ChildSubmission: Sendable {
         var child: SubmitTask
         do throws(Problem) {
             _ = try await authorizer.guarded(TaskSubmission.route).handler(request)
-            child = try await submission.submission(request).command
+            child = try await submission.submission(request, parentScope: scope(ofAgentOf: job)).command
         } catch {
             // A worker stops when it gets 403, which means that its own key is refused.
             throw error.code == .forbidden ? .invalid("task", error.detail ?? "is not allowed") : error
@@ -58,6 +58,18 @@ package struct ChildSubmission: Sendable {
             child.spec.automation.source = parent.automation.source
         }
         return (child, request)
+    }
+
+    /// What the workers of a job's agent may use: what its team has, or else what its owner reaches. Nil for everything.
+    private func scope(ofAgentOf job: JobView) -> TeamScope? {
+        let state = submission.cluster.state
+        guard state.settings.separatesTeams else { return nil }
+        let agent = state.agent(tenant: job.task.key.tenant, id: job.plan.agent)?.record
+        if let team = agent?.spec.team, !team.isEmpty { return TeamScope(user: "", teams: [team]) }
+        // A worker may finish the step of an agent that was deleted.
+        let name = agent?.createdBy ?? job.record.lease.grant.user
+        guard let owner = accounts.principal(named: name) else { return TeamScope(user: name, teams: []) }
+        return owner.scope
     }
 
     /// This comes before the task is validated, whose errors would reveal which files and secrets exist.

@@ -94,8 +94,11 @@ package final class TaskSubmission: RequestHandler {
     }
 
     /// The checked task of a request's body, and whether it downloads a repository or a file.
-    func submission(_ call: Call) async throws(Problem) -> (command: SubmitTask, downloads: Bool) {
-        let draft = try await draft(call, seed: .random(in: 1 ... .max))
+    /// - Parameter parentScope: for a child task, what the agent of its parent may use.
+    func submission(_ call: Call, parentScope: TeamScope? = nil) async throws(Problem) -> (
+        command: SubmitTask, downloads: Bool
+    ) {
+        let draft = try await draft(call, seed: .random(in: 1 ... .max), parentScope)
         var spec = draft.spec
         spec.team = try team(draft.team, call)
         spec.apiKey = call.caller.grant(in: cluster.state).apiKey
@@ -118,7 +121,7 @@ package final class TaskSubmission: RequestHandler {
 
     /// `POST /api/v1/predict/task`
     package func predictTask(_ call: Call) async throws(Problem) -> Answer {
-        let draft = try await draft(call, seed: nil)
+        let draft = try await draft(call, seed: nil, nil)
         // A body that a submission would refuse gets no prediction either.
         _ = try team(draft.team, call)
         return .json(draft.prediction.write)
@@ -153,11 +156,13 @@ extension TaskSubmission {
         }
     }
 
-    private func draft(_ call: Call, seed: UInt64?) async throws(Problem) -> TaskDraft.Accepted {
-        let first = try await draft(call, seed: seed, uploadBytes: 0)
+    private func draft(_ call: Call, seed: UInt64?, _ parentScope: TeamScope?) async throws(Problem)
+        -> TaskDraft.Accepted
+    {
+        let first = try await draft(call, seed: seed, parentScope, uploadBytes: 0)
         let bytes = try await checkInputs(of: first, call)
         // The prediction depends on the size of the uploads, which are known only now.
-        return bytes == 0 ? first : try await draft(call, seed: seed, uploadBytes: bytes)
+        return bytes == 0 ? first : try await draft(call, seed: seed, parentScope, uploadBytes: bytes)
     }
 
     /// An agent's workers get the task's input. So the task's team decides which agents it can have, and not all that
@@ -169,7 +174,9 @@ extension TaskSubmission {
     }
 
     /// What is wrong with a task may be right already: an agent that was made on another node a moment ago.
-    private func draft(_ call: Call, seed: UInt64?, uploadBytes: UInt64) async throws(Problem) -> TaskDraft.Accepted {
+    private func draft(_ call: Call, seed: UInt64?, _ parentScope: TeamScope?, uploadBytes: UInt64)
+        async throws(Problem) -> TaskDraft.Accepted
+    {
         func read(in state: ClusterState) async throws(Problem) -> TaskDraft.Accepted {
             let context = SelectionContext(
                 user: call.caller.name, learned: learner.current, sizes: sizes,
@@ -177,7 +184,9 @@ extension TaskSubmission {
                 learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed, uploadBytes: uploadBytes)
             return try await TaskDraft.read(
                 call.body,
-                agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: agentScope(call, in: state)),
+                agents: KnownAgents(
+                    catalog, in: state, tenant: call.caller.tenant, scope: agentScope(call, in: state),
+                    parentScope: parentScope),
                 selecting: context,
                 egress: egress(), limits: limits)
         }

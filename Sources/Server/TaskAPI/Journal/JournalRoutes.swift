@@ -63,14 +63,10 @@ package struct JournalRoutes: RouteGroup, RequestHandler {
         let now = clock()
         let (state, isStrong) = try await tasks.state(for: call, about: key)
         let task = try await tasks.document(key, state, isStrong: isStrong)
-        var showsContent = false
-        for permission in Permission.forTaskContent
-        where !showsContent {
-            showsContent = await allows(permission, onTaskOf: task.ownership, call)
-        }
+        let showsContent = await mayReadContent(ofTaskOf: task.ownership, call)
         // The document may come from a newer state than the first one.
         let current = cluster.state
-        return try await Problem.offLoop { [showsContent] in
+        return try await Problem.offLoop {
             let derived = task.journalEntries(policy: journal.recorder.policy)
             let page = try await journal.page(query, of: key, derived: derived, in: current, withContent: showsContent)
             let next = page.nextCursor

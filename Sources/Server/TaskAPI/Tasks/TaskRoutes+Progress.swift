@@ -17,7 +17,7 @@ extension TaskRoutes {
         let tick = document.status.isTerminal ? nil : progress.latest(key, attempt: document.execution.attempt)
         let percent = percent(document, state.task(key), tick)
         let elapsed = elapsedMilliseconds(document)
-        let parameters = await awaitedParameters(of: key, in: state)
+        let parameters = await awaitedParameters(of: key, in: state, call)
         let checkpoints = document.plan.indices.map { state.checkpoints(of: key, step: UInt32($0)) }
         let waits = checkpoints.joined().filter {
             $0.record.details.contentCode == .pending && !document.status.isTerminal
@@ -56,13 +56,14 @@ extension TaskRoutes {
     }
 
     /// What is to be decided on: the parameters of the steps that wait for a person, as JSON.
-    private func awaitedParameters(of key: TaskKey, in state: ClusterState) async -> [UInt32: [UInt8]] {
+    private func awaitedParameters(of key: TaskKey, in state: ClusterState, _ call: Call) async -> [UInt32: [UInt8]] {
         guard let view = state.task(key) else { return [:] }
         let awaited = view.record.approvals.filter { $0.code == .awaited }
         guard !awaited.isEmpty else { return [:] }
+        let showsDetails = await mayReadContent(ofTaskOf: view.spec.ownership, call)
         return await state.reading { state in
             var parameters: [UInt32: [UInt8]] = [:]
-            for approval in awaited {
+            for approval in awaited where showsDetails || approval.request.isEmpty {
                 let step = approval.step
                 let request = state.checkpoint(approval.request, of: key, step: step, isApproval: true)
                 let payload = request?.value ?? view.spec.steps[Int(step)].parameters
