@@ -47,8 +47,14 @@ extension UsersCommand {
             abstract: "Continue the tasks, schedules and rules that a revocation holds.")
         @OptionGroup var subject: Subject
         @Option(name: .long, help: "User whose permissions they get. May be the same user.") var to: String
+        @Flag(help: "Send results to the callback URLs that the revoked user or key has chosen.")
+        var acceptCallbacks = false
 
-        func run() async throws { try await subject.decide("reassign", ["to": .string(to)]) }
+        func run() async throws {
+            var fields: [String: JSONValue] = ["to": .string(to)]
+            if acceptCallbacks { fields["accept_callbacks"] = .bool(true) }
+            try await subject.decide("reassign", fields)
+        }
     }
 
     struct CancelWork: AsyncParsableCommand {
@@ -104,7 +110,8 @@ struct StartedWork {
             let reason = item["paused_reason"]?.stringValue.map { ", paused because \($0)" } ?? ""
             return "\(TaskPrinting.plain(item["kind"])) \(TaskPrinting.plain(item["name"]))\(reason)"
         }
-        return counts + secrets + automation
+        let callbacks = (work["callbacks"]?.arrayValue ?? []).map { "callbacks to \(TaskPrinting.plain($0))" }
+        return counts + secrets + automation + callbacks
     }
 }
 

@@ -19,6 +19,7 @@ extension ClusterState {
         var (record, job) = job(at: place)
         let parent = spec(of: place.task)
         var spec = command.spec
+        spec.assignee = parent.assignee
         spec.lineage.ancestors = [place.task.id] + record.lineage.ancestors
         spec.lineage.attached = command.child.isDetached ? 0 : record.lineage.attached + 1
         // This still bounds a child that is run again after its ancestors have left the state.

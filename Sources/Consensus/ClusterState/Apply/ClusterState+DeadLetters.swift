@@ -16,6 +16,7 @@ extension ClusterState {
         letter.title = spec.title.cut(toBytes: limits.deadLetterTextBytes)
         letter.taskType = spec.taskType
         letter.createdBy = spec.createdBy
+        letter.assignee = spec.assignee
         letter.team = spec.team
         letter.attempts = record.attempt - record.runAttempt + 1
         for step in steps(of: key) { letter.attempts = max(letter.attempts, step.record?.claims ?? 0) }

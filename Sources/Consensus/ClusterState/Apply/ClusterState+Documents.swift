@@ -96,6 +96,7 @@ extension ClusterState {
         var record = DocumentRecord()
         (record.queue, record.dueWall) = (DocumentName.events(from: DocumentName.tasks), entry.wallTime)
         (record.taskEvent, record.automation) = (Data(CanonicalEncoder.bytes(of: event)), automation)
+        if callsBack, machineVersion >= Self.assigneesSince { record.automation.callbackKey = spec(of: key).apiKey }
         let id = DocumentName.taskEventID(currentRevision, offset.ordinal)
         putDocument(record, at: documentKey(key.tenant, DocumentName.event, id))
     }

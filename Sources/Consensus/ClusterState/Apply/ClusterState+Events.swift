@@ -17,6 +17,7 @@ extension ClusterState {
         event.revision = currentRevision.rawValue
         event.createdBy = spec.createdBy
         event.team = spec.team
+        event.assignee = spec.assignee
         event.attempt = record.attempt
         event.nodeID = record.nodeID
         if spec.hasTrace { event.trace = spec.trace }

@@ -47,7 +47,7 @@ extension ClusterState {
         else { return false }
         var record = task.record
         let spec = task.spec
-        let isAdopted = adopt(&record, at: key, spec)
+        let isAdopted = adopt(&record, at: key, spec) || updateAssignee(of: key, &record, acceptingCallback: false)
         let isHeld = holdIfRevoked(&record, at: key, spec)
         let ended = record.jobs.indices.filter { isLeaseRevoked(record.jobs[$0], tenant: key.tenant) }
         for job in ended {
@@ -73,6 +73,20 @@ extension ClusterState {
         for step in spec.steps where !step.queue.isEmpty && agent(tenant: key.tenant, id: step.agent) == nil {
             putRevocation(.agent, step.agent, tenant: key.tenant)
         }
+        return true
+    }
+
+    /// Copies the user of a task's grant to its spec, which decides who can reach it. Returns whether that has changed.
+    private mutating func updateAssignee(of key: TaskKey, _ record: inout TaskRecord, acceptingCallback: Bool) -> Bool {
+        guard machineVersion >= Self.assigneesSince else { return false }
+        var spec = spec(of: key)
+        let assignee = Bytes.equal(record.grant.user, spec.createdBy) ? "" : record.grant.user
+        let accepts = acceptingCallback && !spec.automation.callbackURL.isEmpty
+        guard accepts || !Bytes.equal(assignee, spec.assignee) else { return false }
+        spec.assignee = assignee
+        if accepts { spec.automation.callbackUser = record.grant.user }
+        putSpec(spec, at: key, of: &record)
+        touch(&record)
         return true
     }
 
@@ -127,6 +141,7 @@ extension ClusterState {
             }
             record.revocation = ""
             record.grant = Grant(user: command.user)
+            _ = updateAssignee(of: key, &record, acceptingCallback: command.acceptsCallbacks)
             touch(&record)
             if record.isRunnable { makeRunnable(&record, at: key, principal: command.user) }
             putTask(record, at: key)

@@ -103,6 +103,8 @@ extension ClusterState {
     public static let resealSince: UInt32 = 13
     /// After a node death, a task counts as running only once its next node has reported the start.
     public static let confirmedRestartSince: UInt32 = 13
+    /// A reassigned task also belongs to its new user, and its callback can be accepted.
+    public static let assigneesSince: UInt32 = 13
     /// Versions of workers, deployments and dry replays. A started step keeps its agent's prompt and model.
     public static let workerVersionsSince: UInt32 = 13
 

@@ -29,6 +29,8 @@ extension Command {
         switch body {
         case .queueDeployed, .taskMoved, .replayRequested, .replayReported: ClusterState.workerVersionsSince
         case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
+        case .heldTasksDecided(let command) where command.acceptsCallbacks: ClusterState.assigneesSince
+        case .executeTask(let command) where command.archive.spec.isReassigned: ClusterState.assigneesSince
         case .modelResponseSaved, .modelResponseTaken: ClusterState.modelReplaySince
         case .streamsWritten: ClusterState.streamsSince
         case .heldTasksDecided, .queueLimited: ClusterState.teamsSince
@@ -198,6 +200,8 @@ extension Command.OneOf_Body {
 }
 
 extension TaskSpec {
+    fileprivate var isReassigned: Bool { !assignee.isEmpty || !automation.callbackUser.isEmpty }
+
     fileprivate var hasTeamFields: Bool { !team.isEmpty || !apiKey.isEmpty || separatesConcurrency }
 
     /// Whether it needs the machine version `ClusterState.workersSince`.

@@ -59,6 +59,12 @@ public nonisolated struct TaskAutomation: Sendable {
   /// A step performs an integration's action, so running the task needs the permission for that.
   public var performsActions: Bool = false
 
+  /// The user for whom an administrator has accepted the callback, in place of the task's creator and key (since 13).
+  public var callbackUser: String = String()
+
+  /// In the document of an event: the API key that has submitted the task (since 13).
+  public var callbackKey: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -181,7 +187,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskAutomation"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}callback_url\0\u{3}callback_secret\0\u{3}run_at_wall\0\u{1}source\0\u{1}context\0\u{1}depth\0\u{3}is_silent\0\u{3}performs_actions\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}callback_url\0\u{3}callback_secret\0\u{3}run_at_wall\0\u{1}source\0\u{1}context\0\u{1}depth\0\u{3}is_silent\0\u{3}performs_actions\0\u{3}callback_user\0\u{3}callback_key\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -197,6 +203,8 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.depth) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isSilent) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.performsActions) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.callbackUser) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.callbackKey) }()
       default: break
       }
     }
@@ -227,6 +235,12 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.performsActions != false {
       try visitor.visitSingularBoolField(value: self.performsActions, fieldNumber: 8)
     }
+    if !self.callbackUser.isEmpty {
+      try visitor.visitSingularStringField(value: self.callbackUser, fieldNumber: 9)
+    }
+    if !self.callbackKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.callbackKey, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -239,6 +253,8 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.depth != rhs.depth {return false}
     if lhs.isSilent != rhs.isSilent {return false}
     if lhs.performsActions != rhs.performsActions {return false}
+    if lhs.callbackUser != rhs.callbackUser {return false}
+    if lhs.callbackKey != rhs.callbackKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

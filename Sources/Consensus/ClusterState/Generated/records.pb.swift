@@ -1217,6 +1217,9 @@ public nonisolated struct DeadLetterRecord: Sendable {
   /// (since 12)
   public var team: String = String()
 
+  /// (since 13)
+  public var assignee: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1618,6 +1621,12 @@ public nonisolated struct EventRecord: @unchecked Sendable {
   public var team: String {
     get {_storage._team}
     set {_uniqueStorage()._team = newValue}
+  }
+
+  /// (since 13)
+  public var assignee: String {
+    get {_storage._assignee}
+    set {_uniqueStorage()._assignee = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3325,7 +3334,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DeadLetterRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}failure\0\u{1}title\0\u{3}task_type\0\u{3}created_by\0\u{1}attempts\0\u{1}revision\0\u{3}failed_wall\0\u{1}team\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}failure\0\u{1}title\0\u{3}task_type\0\u{3}created_by\0\u{1}attempts\0\u{1}revision\0\u{3}failed_wall\0\u{1}team\0\u{1}assignee\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3341,6 +3350,7 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 6: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.failedWall) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.team) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.assignee) }()
       default: break
       }
     }
@@ -3375,6 +3385,9 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.team.isEmpty {
       try visitor.visitSingularStringField(value: self.team, fieldNumber: 8)
     }
+    if !self.assignee.isEmpty {
+      try visitor.visitSingularStringField(value: self.assignee, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3387,6 +3400,7 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.revision != rhs.revision {return false}
     if lhs.failedWall != rhs.failedWall {return false}
     if lhs.team != rhs.team {return false}
+    if lhs.assignee != rhs.assignee {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3844,7 +3858,7 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".EventRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kind_code\0\u{3}occurred_wall\0\u{1}tenant\0\u{3}task_id\0\u{1}revision\0\u{3}created_by\0\u{1}attempt\0\u{3}node_id\0\u{3}step_number\0\u{3}step_id\0\u{1}agent\0\u{1}summary\0\u{1}failure\0\u{3}quality_ppm\0\u{3}duration_milliseconds\0\u{3}result_sha256\0\u{3}result_length\0\u{1}title\0\u{3}task_type\0\u{1}priority\0\u{3}node_name\0\u{3}node_status_code\0\u{1}trace\0\u{1}provider\0\u{3}decided_by\0\u{1}team\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kind_code\0\u{3}occurred_wall\0\u{1}tenant\0\u{3}task_id\0\u{1}revision\0\u{3}created_by\0\u{1}attempt\0\u{3}node_id\0\u{3}step_number\0\u{3}step_id\0\u{1}agent\0\u{1}summary\0\u{1}failure\0\u{3}quality_ppm\0\u{3}duration_milliseconds\0\u{3}result_sha256\0\u{3}result_length\0\u{1}title\0\u{3}task_type\0\u{1}priority\0\u{3}node_name\0\u{3}node_status_code\0\u{1}trace\0\u{1}provider\0\u{3}decided_by\0\u{1}team\0\u{1}assignee\0")
 
   fileprivate class _StorageClass {
     var _kindCode: EventKindCode = .unspecified
@@ -3873,6 +3887,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _provider: ProviderChange? = nil
     var _decidedBy: String = String()
     var _team: String = String()
+    var _assignee: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3909,6 +3924,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       _provider = source._provider
       _decidedBy = source._decidedBy
       _team = source._team
+      _assignee = source._assignee
     }
   }
 
@@ -3953,6 +3969,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._provider) }()
         case 25: try { try decoder.decodeSingularStringField(value: &_storage._decidedBy) }()
         case 26: try { try decoder.decodeSingularStringField(value: &_storage._team) }()
+        case 27: try { try decoder.decodeSingularStringField(value: &_storage._assignee) }()
         default: break
         }
       }
@@ -4043,6 +4060,9 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       if !_storage._team.isEmpty {
         try visitor.visitSingularStringField(value: _storage._team, fieldNumber: 26)
       }
+      if !_storage._assignee.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._assignee, fieldNumber: 27)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4078,6 +4098,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._provider != rhs_storage._provider {return false}
         if _storage._decidedBy != rhs_storage._decidedBy {return false}
         if _storage._team != rhs_storage._team {return false}
+        if _storage._assignee != rhs_storage._assignee {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -70,6 +70,9 @@ public nonisolated struct HeldTasksDecided: Sendable {
 
   public var requestedBy: String = String()
 
+  /// Their callbacks are sent although a revoked user or key has chosen the receivers (since 13).
+  public var acceptsCallbacks: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -242,7 +245,7 @@ nonisolated extension RevocationRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension HeldTasksDecided: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".HeldTasksDecided"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_ids\0\u{1}user\0\u{3}requested_by\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_ids\0\u{1}user\0\u{3}requested_by\0\u{3}accepts_callbacks\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -253,6 +256,7 @@ nonisolated extension HeldTasksDecided: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.taskIds) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.acceptsCallbacks) }()
       default: break
       }
     }
@@ -268,6 +272,9 @@ nonisolated extension HeldTasksDecided: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.requestedBy.isEmpty {
       try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 3)
     }
+    if self.acceptsCallbacks != false {
+      try visitor.visitSingularBoolField(value: self.acceptsCallbacks, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -275,6 +282,7 @@ nonisolated extension HeldTasksDecided: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.taskIds != rhs.taskIds {return false}
     if lhs.user != rhs.user {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
+    if lhs.acceptsCallbacks != rhs.acceptsCallbacks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

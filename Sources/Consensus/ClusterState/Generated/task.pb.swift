@@ -462,6 +462,12 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
   /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
   public mutating func clearLineage() {_uniqueStorage()._lineage = nil}
 
+  /// The user to whom it was reassigned, unless that is its creator. Apply sets it (since 13).
+  public var assignee: String {
+    get {_storage._assignee}
+    set {_uniqueStorage()._assignee = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -658,7 +664,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -690,6 +696,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _apiKey: String = String()
     var _separatesConcurrency: Bool = false
     var _lineage: Lineage? = nil
+    var _assignee: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -729,6 +736,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _apiKey = source._apiKey
       _separatesConcurrency = source._separatesConcurrency
       _lineage = source._lineage
+      _assignee = source._assignee
     }
   }
 
@@ -776,6 +784,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 27: try { try decoder.decodeSingularStringField(value: &_storage._apiKey) }()
         case 28: try { try decoder.decodeSingularBoolField(value: &_storage._separatesConcurrency) }()
         case 29: try { try decoder.decodeSingularMessageField(value: &_storage._lineage) }()
+        case 30: try { try decoder.decodeSingularStringField(value: &_storage._assignee) }()
         default: break
         }
       }
@@ -875,6 +884,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       try { if let v = _storage._lineage {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 29)
       } }()
+      if !_storage._assignee.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._assignee, fieldNumber: 30)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -913,6 +925,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._apiKey != rhs_storage._apiKey {return false}
         if _storage._separatesConcurrency != rhs_storage._separatesConcurrency {return false}
         if _storage._lineage != rhs_storage._lineage {return false}
+        if _storage._assignee != rhs_storage._assignee {return false}
         return true
       }
       if !storagesAreEqual {return false}

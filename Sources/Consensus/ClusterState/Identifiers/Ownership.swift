@@ -3,6 +3,8 @@ public struct Ownership: Hashable, Codable, Sendable {
     public var owner: String
     /// Empty for none.
     public var team: String
+    /// The user to whom a task was reassigned, and who has the rights of its owner.
+    public var assignee: String?
 
     /// What the object may use: what its team has, and what its owner has without a team.
     public var scope: TeamScope { TeamScope(user: owner, teams: [team]) }
@@ -10,9 +12,14 @@ public struct Ownership: Hashable, Codable, Sendable {
     /// No user's scope contains it.
     public static let unknown = Ownership(owner: "")
 
-    public init(owner: String, team: String = "") {
+    public init(owner: String, team: String = "", assignee: String = "") {
         self.owner = owner
         self.team = team
+        self.assignee = assignee.isEmpty ? nil : assignee
+    }
+
+    public func isOwned(by user: String) -> Bool {
+        Bytes.equal(owner, user) || assignee.map { Bytes.equal($0, user) } == true
     }
 }
 
@@ -27,7 +34,7 @@ public struct TeamScope: Hashable, Sendable {
     }
 
     public func contains(_ object: Ownership) -> Bool {
-        object.team.isEmpty ? Bytes.equal(object.owner, user) : teams.contains { Bytes.equal($0, object.team) }
+        object.team.isEmpty ? object.isOwned(by: user) : teams.contains { Bytes.equal($0, object.team) }
     }
 }
 
@@ -47,15 +54,15 @@ extension UserSpec {
 }
 
 extension TaskSpec {
-    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team, assignee: assignee) }
 }
 
 extension EventRecord {
-    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team, assignee: assignee) }
 }
 
 extension DeadLetterRecord {
-    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team, assignee: assignee) }
 }
 
 extension AgentRecord {

@@ -30,7 +30,11 @@ extension Grant {
 }
 
 extension TaskRecord {
-    func grant(of spec: @autoclosure () -> TaskSpec) -> Grant { hasGrant ? grant : Grant(user: spec().createdBy) }
+    func grant(of spec: @autoclosure () -> TaskSpec) -> Grant {
+        guard !hasGrant else { return grant }
+        let ownership = spec().ownership
+        return Grant(user: ownership.assignee ?? ownership.owner)
+    }
 }
 
 extension TaskView {

@@ -10,6 +10,8 @@ package struct OwnedAutomation: Sendable {
     package let role: RequiredRole
     /// Why it is paused, or is about to be.
     package let revocation: String?
+    /// The `callback_url` of the tasks that it submits.
+    package let callbackURL: String?
     fileprivate let id: String
     fileprivate let owner: Owner
 
@@ -17,17 +19,18 @@ package struct OwnedAutomation: Sendable {
     package var team: String { owner.ownership.team }
 
     package static func all(in state: ClusterState) -> [OwnedAutomation] {
-        func owned(_ kind: AutomationObject, _ value: some Named, _ owner: Owner, _ role: RequiredRole)
-            -> OwnedAutomation
-        {
+        func owned(
+            _ kind: AutomationObject, _ value: some Named, _ owner: Owner, _ role: RequiredRole, _ task: JSONValue?
+        ) -> OwnedAutomation {
             let revocation =
                 owner.revocation
                 ?? state.revocation(of: owner.grant, tenant: tenant, needing: role, team: owner.ownership.team)
             return OwnedAutomation(
-                kind: kind, name: value.name, role: role, revocation: revocation, id: value.id, owner: owner)
+                kind: kind, name: value.name, role: role, revocation: revocation,
+                callbackURL: task?["callback_url"]?.stringValue, id: value.id, owner: owner)
         }
-        return Schedule.registry.all(in: state).map { owned(.schedule, $0, $0.owner, .user) }
-            + Rule.registry.all(in: state).map { owned(.rule, $0, $0.owner, .manager) }
+        return Schedule.registry.all(in: state).map { owned(.schedule, $0, $0.owner, .user, $0.task.template) }
+            + Rule.registry.all(in: state).map { owned(.rule, $0, $0.owner, .manager, $0.definition["task"]) }
     }
 }
 

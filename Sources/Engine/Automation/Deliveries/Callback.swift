@@ -48,12 +48,19 @@ extension Automation {
             to: nil, action: type,
             parameters: ["type": .string(type), "timestamp": event.occurredWall.json, "data": data],
             marker: digest(event.taskID, eventID), source: "task/\(event.taskID)", taskID: event.taskID, now: now)
-        let user = log.state.task(id: event.taskID)?.grant.user ?? event.createdBy
+        let user = log.state.task(id: event.taskID)?.grant.user ?? event.ownership.assignee ?? event.createdBy
         delivery.callback = Callback(url: task.callbackURL, secret: task.callbackSecret, user: user)
         delivery.taskOwnership = event.ownership
-        // The creator has chosen the receiver, so it gets no result once the creator has lost access.
-        if event.kind != .taskCancelled { delivery.requester = Owner(name: event.createdBy, team: event.team) }
+        if event.kind != .taskCancelled || !event.assignee.isEmpty { delivery.requester = chooser(of: task, event) }
         return delivery
+    }
+
+    /// The user and the key that have chosen the receiver. It gets no result once either has lost access.
+    private func chooser(of task: TaskAutomation, _ event: EventRecord) -> Owner {
+        guard task.callbackUser.isEmpty else { return Owner(name: task.callbackUser, team: event.team) }
+        // An event from before `ClusterState.assigneesSince` names no key.
+        let key = task.callbackKey.isEmpty ? log.state.task(id: event.taskID)?.spec.apiKey : task.callbackKey
+        return Owner(name: event.createdBy, apiKey: key, team: event.team)
     }
 
     func request(for callback: Callback, _ delivery: Delivery) async throws(AutomationError) -> (

@@ -53,7 +53,7 @@ extension ArchivedTasks.Entry {
     /// No UTF-8 text contains it.
     private static let separator: UInt8 = 0xFF
     /// Builds of one version with different entries may share a cache.
-    fileprivate static let format = 2
+    fileprivate static let format = 3
 
     fileprivate init(_ task: StoredTask) {
         completedWall = UInt64(clamping: task.completedAt?.microsecondsSince1970 ?? 0)
@@ -63,18 +63,18 @@ extension ArchivedTasks.Entry {
     }
 
     fileprivate init?(bytes: [UInt8]) {
-        let parts = bytes.split(separator: Self.separator, maxSplits: 4, omittingEmptySubsequences: false)
+        let parts = bytes.split(separator: Self.separator, maxSplits: 5, omittingEmptySubsequences: false)
         let texts = parts.dropLast().map { String(decoding: $0, as: UTF8.self) }
-        guard texts.count == 4, let wall = UInt64(texts[0]) else { return nil }
+        guard texts.count == 5, let wall = UInt64(texts[0]) else { return nil }
         completedWall = wall
-        ownership = Ownership(owner: texts[1], team: texts[2])
+        ownership = Ownership(owner: texts[1], team: texts[2], assignee: texts[4])
         entityTag = texts[3]
-        json = Array(parts[4])
+        json = Array(parts[5])
     }
 
     fileprivate var bytes: [UInt8] {
-        ["\(completedWall)", ownership.owner, ownership.team, entityTag].flatMap { Array($0.utf8) + [Self.separator] }
-            + json
+        let texts = ["\(completedWall)", ownership.owner, ownership.team, entityTag, ownership.assignee ?? ""]
+        return texts.flatMap { Array($0.utf8) + [Self.separator] } + json
     }
 }
 

@@ -74,6 +74,7 @@ extension StoredTask {
             json.field("completed_at", completedAt?.rfc3339)
             json.field("created_by", createdBy)
             json.field("team", team.isEmpty ? nil : team)
+            json.field("assignee", assignee.isEmpty ? nil : assignee)
             json.field("parent_id", execution.parentID)
             json.field("revision", revision.rawValue)
             more(&json)

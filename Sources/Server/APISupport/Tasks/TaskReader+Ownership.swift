@@ -5,7 +5,7 @@ import Orchestration
 import Storage
 
 extension TaskReader {
-    /// As the log has it, or PostgreSQL: it never changes, so that any copy will do.
+    /// As the log has it, or PostgreSQL: only a reassignment changes it, so any copy will do.
     package func ownership(of key: TaskKey) async throws(Problem) -> Ownership {
         if let ownership = cluster.state.ownership(of: key) { return ownership }
         if let (task, _) = try? await archive?.entry(key, in: cluster.state) { return task.ownership }

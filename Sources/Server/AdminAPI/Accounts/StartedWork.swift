@@ -1,6 +1,7 @@
 import APICore
 import Automation
 import ClusterState
+import Egress
 import JSON
 
 /// What runs under the authority of a user, or of one API key.
@@ -10,6 +11,7 @@ struct StartedWork: Sendable {
         "held_tasks": ["type": "integer", "description": "Tasks that a revocation holds."],
         "leases": Schemas.integer,
         "secrets": Schemas.list(of: Schemas.string),
+        "callbacks": Schemas.list(of: Schemas.string),
         "automation": Schemas.list(
             of: Schemas.record([
                 "kind": Schemas.word(["schedule", "rule"]), "name": Schemas.string,
@@ -41,11 +43,18 @@ struct StartedWork: Sendable {
     var isEmpty: Bool { taskCount + leaseCount + secrets.count + automation.count == 0 }
     var paused: [OwnedAutomation] { automation.filter { $0.revocation != nil } }
 
+    /// The receivers of the held work's callbacks. The rest of a URL may contain a secret.
+    private var callbackOrigins: [String] {
+        let urls = Set(heldTasks.map(\.spec.automation.callbackURL) + paused.compactMap(\.callbackURL))
+        return Set(urls.compactMap { (try? EgressURL($0))?.endpoint.description }).sorted()
+    }
+
     func write(to json: inout JSONWriter) {
         json.field("tasks", taskCount)
         json.field("held_tasks", heldTasks.count)
         json.field("leases", leaseCount)
         json.field("secrets", strings: secrets)
+        json.field("callbacks", strings: callbackOrigins)
         json.name("automation")
         json.array(of: automation) { json, item in
             json.object { json in

@@ -73,7 +73,9 @@ package struct StartedWorkRoutes: RouteGroup, RequestHandler {
 
     package var schemas: [NamedSchema] {
         let key = Schemas.text(Self.keyBytes)
-        let reassignment = ["to": Schemas.text(1...limits.userNameBytes), "key_id": key]
+        let reassignment = [
+            "to": Schemas.text(1...limits.userNameBytes), "key_id": key, "accept_callbacks": Schemas.boolean,
+        ]
         return [
             (
                 "HeldWorkList",
@@ -131,7 +133,8 @@ package struct StartedWorkRoutes: RouteGroup, RequestHandler {
     }
 
     private func reassign(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["to", "key_id"])
+        var fields = try fields(of: call, known: ["to", "key_id", "accept_callbacks"])
+        let acceptsCallbacks = fields.flag("accept_callbacks") ?? false
         let name = fields.requiredText("to", 1...limits.userNameBytes)
         let key = fields.text("key_id", Self.keyBytes)
         try fields.check()
@@ -148,21 +151,27 @@ package struct StartedWorkRoutes: RouteGroup, RequestHandler {
             let membership = team.isEmpty ? "" : " and be a member of the team \(team)"
             throw .invalid("to", "must have at least the role \(role.rawValue)\(membership)")
         }
-        return try await decide(work, for: name, call)
+        if acceptsCallbacks, !work.heldTasks.isEmpty {
+            try cluster.state.require(version: ClusterState.assigneesSince, for: "accepting the callbacks of tasks")
+        }
+        return try await decide(work, for: name, acceptsCallbacks: acceptsCallbacks, call)
     }
 
     private func cancel(_ call: Call) async throws(Problem) -> Answer {
         var fields = try fields(of: call, known: ["key_id"])
         let key = fields.text("key_id", Self.keyBytes)
         try fields.check()
-        return try await decide(work(of: user(call), key: key, call), for: nil, call)
+        return try await decide(work(of: user(call), key: key, call), for: nil, acceptsCallbacks: false, call)
     }
 
     /// Each part commits by itself. After a failure, the same request continues with what is still held.
     /// - Parameter successor: nil cancels.
-    private func decide(_ work: StartedWork, for successor: String?, _ call: Call) async throws(Problem) -> Answer {
+    private func decide(_ work: StartedWork, for successor: String?, acceptsCallbacks: Bool, _ call: Call)
+        async throws(Problem) -> Answer
+    {
         var act = call.act("user/\(call.parameters[0])")
         if let successor { act.details = act.details.isEmpty ? "to \(successor)" : "to \(successor), \(act.details)" }
+        if acceptsCallbacks { act.details += ", callbacks accepted" }
         var tasks: UInt64 = 0
         var skipped: Set<String> = []
         let ready = work.heldTasks.filter { task in
@@ -176,6 +185,7 @@ package struct StartedWorkRoutes: RouteGroup, RequestHandler {
             command.taskIds = ready[start...].prefix(batch).map(\.key.id)
             command.user = successor ?? ""
             command.requestedBy = call.caller.name
+            command.acceptsCallbacks = acceptsCallbacks
             let outcome: Outcome
             do throws(RequestError) {
                 outcome = try await cluster.propose(.heldTasksDecided(command), tenant: call.tenant, act: act)
@@ -188,6 +198,12 @@ package struct StartedWorkRoutes: RouteGroup, RequestHandler {
         let caller = Caller(call.caller, act: act)
         var decided: [AutomationObject] = []
         for item in work.paused {
+            if successor != nil, item.callbackURL != nil, !acceptsCallbacks,
+                cluster.state.revocation(of: item.grant, tenant: call.tenant, needing: .user, team: item.team) != nil
+            {
+                skipped.insert("\(item.kind.rawValue) \(item.name): check its callback_url, and accept the callbacks")
+                continue
+            }
             do throws(Problem) {
                 try await Problem.offLoop {
                     try await automation.decide(item, for: successor, by: caller, intake: intake)

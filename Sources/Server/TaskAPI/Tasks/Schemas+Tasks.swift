@@ -108,6 +108,7 @@ extension Schemas {
             "error_details": failure,
             "created_at": time, "updated_at": time, "started_at": nullable(time), "completed_at": nullable(time),
             "created_by": string, "team": nullable(string), "parent_id": nullable(string), "revision": integer,
+            "assignee": nullable(string),
         ], optional: ["waiting": waiting, "output": output])
 
     private static let output: JSONValue = [

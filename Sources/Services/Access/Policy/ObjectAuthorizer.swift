@@ -26,7 +26,8 @@ public struct ObjectAuthorizer: Sendable {
         }
 
         fileprivate func question(for caller: Principal) -> PolicyQuestion {
-            PolicyQuestion(whether: caller, may: permission, toResource: id, of: object.owner, in: context)
+            let owner = object.isOwned(by: caller.name) ? caller.name : object.owner
+            return PolicyQuestion(whether: caller, may: permission, toResource: id, of: owner, in: context)
         }
     }
 
@@ -78,7 +79,6 @@ public struct ObjectAuthorizer: Sendable {
 
     private static func decideWithoutPolicy(_ request: Request, for caller: Principal) -> Decision {
         guard caller.reaches(request.object) else { return .hidden }
-        return request.permission == .readTasks || caller.controls(objectsOf: request.object.owner)
-            ? .allowed : .notOwner
+        return request.permission == .readTasks || caller.controls(request.object) ? .allowed : .notOwner
     }
 }

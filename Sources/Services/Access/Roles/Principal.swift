@@ -82,5 +82,5 @@ public struct Principal: Hashable, Sendable {
     }
 
     /// Whether the caller's roles allow more than reading for this user's objects.
-    func controls(objectsOf owner: String) -> Bool { reachesAllTasks || owner == name }
+    func controls(_ object: Ownership) -> Bool { reachesAllTasks || object.isOwned(by: name) }
 }

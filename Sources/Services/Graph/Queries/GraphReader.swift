@@ -42,7 +42,10 @@ struct GraphReader {
         let isShown = "\(table).created_by <> ALL ($hidden)"
         guard request.scope != nil else { return isShown }
         return
-            "\(isShown) AND coalesce(\(table).execution_metadata ->> 'team' = ANY ($teams), \(table).created_by = $user)"
+            """
+            \(isShown) AND coalesce(\(table).execution_metadata ->> 'team' = ANY ($teams),
+                \(table).created_by = $user OR \(table).execution_metadata ->> 'assignee' = $user, false)
+            """
     }
 
     // MARK: By ID

@@ -73,7 +73,7 @@ enum NotificationSQL {
             shown = " AND e.data ->> 'created_by' <> ALL (\(names))"
         }
         if let scope = query.scope {
-            shown += " AND " + scope.condition(team: "e.data ->> 'team'", owner: "e.data ->> 'created_by'", &sql)
+            shown += " AND " + scope.condition(metadata: "e.data", owner: "e.data ->> 'created_by'", &sql)
         }
         let own = """
             e.tenant = \(tenant) AND e.data ->> 'created_by' = \(reader)\(shown)

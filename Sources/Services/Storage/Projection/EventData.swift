@@ -33,6 +33,7 @@ enum EventData {
     private static func write(_ record: EventRecord, to json: inout JSONWriter) {
         json.field("created_by", unlessEmpty: record.createdBy)
         json.field("team", unlessEmpty: record.team)
+        json.field("assignee", unlessEmpty: record.assignee)
         json.field("title", unlessEmpty: record.title)
         json.field("task_type", unlessEmpty: record.taskType)
         json.field("step_id", unlessEmpty: record.stepID)

@@ -74,7 +74,7 @@ public struct TaskFilter: Sendable, Equatable {
             conditions.append("t.created_by <> ALL (\(names))")
         }
         let teamColumn = "t.execution_metadata ->> 'team'"
-        if let scope { conditions.append(scope.condition(team: teamColumn, owner: "t.created_by", &sql)) }
+        if let scope { conditions.append(scope.condition(metadata: "t.execution_metadata", owner: "t.created_by", &sql)) }
         if let team { conditions.append("\(teamColumn) = \(sql.bind(.text(team.storable)))") }
         if let priority { conditions.append("t.priority = \(sql.bind(.int8(Int64(priority))))") }
         if let agent { conditions.append("t.assigned_agents @> \(sql.bind(.textArray([agent.storable])))") }
@@ -92,8 +92,14 @@ public struct TaskFilter: Sendable, Equatable {
 
 extension TeamScope {
     /// `contains` in SQL. The expression for the team is null where there is none.
-    func condition(team: String, owner: String, _ sql: inout BoundSQL) -> String {
-        "(\(team) = ANY (\(sql.bind(.textArray(teams)))) OR \(team) IS NULL AND \(owner) = \(sql.bind(.text(user.storable))))"
+    /// - Parameter metadata: the JSON column with the team and the assignee.
+    func condition(metadata: String, owner: String, _ sql: inout BoundSQL) -> String {
+        let team = "\(metadata) ->> 'team'"
+        let name = sql.bind(.text(user.storable))
+        return """
+            (\(team) = ANY (\(sql.bind(.textArray(teams))))
+                OR \(team) IS NULL AND (\(owner) = \(name) OR \(metadata) ->> 'assignee' = \(name)))
+            """
     }
 }
 

@@ -39,7 +39,7 @@ extension StoredTask {
             failure: Failure(record),
             createdAt: WallTime(stored: record.createdWall), updatedAt: WallTime(stored: record.updatedWall),
             startedAt: WallTime(optional: record.startedWall), completedAt: WallTime(optional: record.completedWall),
-            createdBy: spec.createdBy, team: spec.team, executions: executions)
+            createdBy: spec.createdBy, team: spec.team, assignee: spec.assignee, executions: executions)
         execution.providers = currentExecutions.compactMap(\.provider).withoutRepetition
     }
 

@@ -40,6 +40,8 @@ public struct StoredTask: Sendable, Equatable {
     public var createdBy: String
     /// Empty for none.
     public var team = ""
+    /// The user to whom it was reassigned; empty for none.
+    public var assignee = ""
     /// Every attempt at every step, by step, then attempt.
     public var executions: [StoredExecution]
 
@@ -143,5 +145,5 @@ public struct StoredExecution: Sendable, Equatable {
 }
 
 extension StoredTask {
-    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team, assignee: assignee) }
 }

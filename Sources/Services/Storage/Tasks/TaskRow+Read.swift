@@ -18,6 +18,7 @@ extension TaskRow {
         ARRAY(SELECT translate(s.value ->> 'needs', '[]', '')
             FROM json_array_elements(t.plan) WITH ORDINALITY AS s (value, place) ORDER BY s.place) AS step_needs,
         coalesce(t.execution_metadata ->> 'team', '') AS team,
+        coalesce(t.execution_metadata ->> 'assignee', '') AS assignee,
         t.execution_metadata ->> 'node' AS node,
         (t.execution_metadata ->> 'attempt')::bigint AS attempt,
         (t.execution_metadata ->> 'run_attempt')::bigint AS run_attempt,
@@ -70,7 +71,7 @@ extension StoredTask {
             failure: try Failure(row), createdAt: try row.time("created_at"),
             updatedAt: try row.time("updated_at"), startedAt: try row.optionalTime("started_at"),
             completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"),
-            team: try row.decode("team"), executions: [])
+            team: try row.decode("team"), assignee: try row.decode("assignee"), executions: [])
     }
 
     private static func plan(_ row: PostgresRow) throws(PostgresError) -> [PlannedStep] {

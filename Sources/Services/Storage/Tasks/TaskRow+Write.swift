@@ -16,18 +16,18 @@ enum TaskRow {
         "completed_at": .timestamptz,
         "created_by": .text, "words": .text, "content_bytes": .int8, "selection": .text, "spec": .bytea,
         "created_revision": .int8, "team": .text, "parent_id": .text, "children": .int8, "descendant_cost": .int8,
-        "versions": .text,
+        "versions": .text, "assignee": .text,
     ])
 
     /// Writes each task unless PostgreSQL has it from the same or a later revision.
     private static let upsert = upsert(columns: "", updates: "")
 
-    /// The same, with what the task needs to run again. Once written that stays.
+    /// The same, with what the task needs to run again. Only a reassignment changes that.
     private static let upsertWithArchive = upsert(
         columns: ", spec, created_revision",
         updates: """
             ,
-                spec = coalesce(t.spec, EXCLUDED.spec),
+                spec = coalesce(EXCLUDED.spec, t.spec),
                 created_revision = coalesce(t.created_revision, EXCLUDED.created_revision)
             """)
 
@@ -51,6 +51,7 @@ enum TaskRow {
                 'cost_usd', round(cost / 1000000.0, 6), 'cost_micro_usd', cost,
                 'late_cost_micro_usd', late_cost, 'selection', selection)
                 || CASE WHEN team = '' THEN '{}'::jsonb ELSE jsonb_build_object('team', team) END
+                || CASE WHEN assignee = '' THEN '{}'::jsonb ELSE jsonb_build_object('assignee', assignee) END
                 || CASE WHEN versions IS NULL THEN '{}'::jsonb ELSE jsonb_build_object('versions', versions::jsonb) END
                 || CASE WHEN parent_id IS NULL AND children = 0 AND descendant_cost = 0 THEN '{}'::jsonb
                     ELSE jsonb_build_object(
@@ -111,7 +112,7 @@ enum TaskRow {
             .json(run.selection), archive.map { .bytea($0.spec) } ?? .null, .int8(archive?.createdRevision.rawValue),
             .text(task.team.storable),
             .text(run.parentID), .int8(run.children), .int8(run.descendantCostMicroUSD),
-            .json(PinnedVersion.json(of: run.versions)),
+            .json(PinnedVersion.json(of: run.versions)), .text(task.assignee.storable),
         ]
     }
 
