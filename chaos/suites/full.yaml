@@ -34,6 +34,7 @@ drills:
   - ../drills/rolling-upgrade.yaml
   - ../drills/slow-consumers.yaml
   - ../drills/slow-disk.yaml
+  - ../drills/staggered-crashes.yaml
   - ../drills/stall-all.yaml
   - ../drills/wiped-disk.yaml
   - ../drills/steady-chaos.yaml

@@ -10,6 +10,7 @@ struct Evidence {
     var journal: [Journal.Entry] = []
     /// The nodes' wall clocks cannot be compared.
     var clocksJumped = false
+    var chats: [WaitingAgents.Chat] = []
 }
 
 /// What PostgreSQL holds of one of a drill's tasks, each of which has a single step.

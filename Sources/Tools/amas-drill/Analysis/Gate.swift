@@ -28,8 +28,8 @@ enum Gate: String, CaseIterable, Codable, Sendable {
     func violations(in evidence: Evidence) -> [String] {
         let found: [String] =
             switch self {
-            case .lostAcknowledgements: evidence.lostTasks
-            case .duplicateEffects: evidence.duplicates
+            case .lostAcknowledgements: evidence.lostTasks + evidence.chats.compactMap(\.loss)
+            case .duplicateEffects: evidence.duplicates + evidence.chats.compactMap(\.duplication)
             case .unfencedResults: evidence.unfencedResults
             case .staleReads: evidence.history.staleReads().map { "key \($0.key) was read at index \($0.index ?? 0)" }
             case .nonLinearizableKeys: evidence.history.keysWithoutOrder().map { "key \($0)" }

@@ -9,6 +9,8 @@ struct Workload: Sendable {
     var chatPercent = 0
     /// A request that has no answer so long after it was due has failed.
     var timeoutSeconds: Int64 = 5
+    /// The number of chats that wait for messages meanwhile.
+    var waitingAgents = 0
 }
 
 extension Workload {
@@ -18,5 +20,6 @@ extension Workload {
         taskPercent = try fields.number("task_percent", 0...100, default: taskPercent)
         chatPercent = try fields.number("chat_percent", 0...min(50, 100 - taskPercent), default: chatPercent)
         timeoutSeconds = try fields.number("timeout_seconds", 1...120, default: timeoutSeconds)
+        waitingAgents = try fields.number("waiting_agents", 0...1_000, default: waitingAgents)
     }
 }

@@ -23,7 +23,7 @@ extension Fault {
 
 enum FaultCatalogue {
     static let all: [any Fault.Type] = [
-        Kill.self, Pause.self, Restart.self, Upgrade.self, CrashAt.self, Deadlock.self,
+        Kill.self, Pause.self, Restart.self, Upgrade.self, CrashAt.self, Deadlock.self, StaggeredCrash.self,
         Partition.self, Ring.self, Flap.self, Impair.self,
         PowerLoss.self, DiskFull.self, SlowSync.self, SyncError.self, DamageLog.self, ClockJump.self,
         PostgresDown.self, PostgresSlow.self, PostgresReadOnly.self, CollectorDown.self,

@@ -26,13 +26,20 @@ struct DrillRunner: Sendable {
         async let _ = publishAvailability()
         try await wait(for: "a subscription to events") { subscriber.isSubscribed }
 
+        let agents = WaitingAgents(endpoint: cluster.balancer)
+        try await agents.start(count: drill.workload.waitingAgents)
+        async let chatting = journal.attempt { try await agents.run(recoveryLimit: drill.recoveryLimit) }
         let traffic = Task { try await load.run(drill.workload) }
         var method = MethodRunner(drill: drill, cluster: cluster, load: load, journal: journal)
         if await journal.attempt({ try await method.run() }) == nil { await noteViews() }
         traffic.cancel()
         await journal.attempt { try await traffic.value }
+        agents.stopSending()
+        let chats = await chatting ?? []
+        if !chats.isEmpty { journal.note("\(chats.count) waiting agents were sent \(chats.map(\.sent).reduce(0, +)) messages") }
 
         var evidence = Task.isCancelled ? Evidence() : await inspect()
+        evidence.chats = chats
         evidence.operations = load.operations
         evidence.logLines = try logs.collect(into: folder.path)
         evidence.journal = journal.entries

@@ -1,0 +1,7 @@
+hypothesis: A power failure that reaches the nodes one after the other fails no task, and loses no message of a waiting agent.
+workload: {waiting_agents: 50}
+method:
+  - {fault: staggered_crash, delay_ms: 50, seconds: 0.5, quiet_seconds: 5, expect: no_writes}
+  - {fault: staggered_crash, delay_ms: 450, seconds: 0.5, quiet_seconds: 5, expect: no_writes}
+  - {fault: staggered_crash, delay_ms: 1500, seconds: 0.5, quiet_seconds: 5, expect: no_writes}
+checks: {max_failed_tasks: 0}
