@@ -110,7 +110,7 @@ let base: [Target] = [
     room("SecretFormats"),
     room("Programs", imports: ["CPlatform", "Threads"]),
     room("Egress", imports: ["CCurl", "Threads", logging]),
-    room("AWS", imports: ["Digests", "Egress", "Telemetry", "TextEncoding"]),
+    room("AWS", imports: ["Digests", "Egress", "JSON", "Telemetry", "TextEncoding"]),
     room("Cache", imports: ["CLZ4", "Digests", "Redis", "Telemetry", logging]),
 ]
 
@@ -276,7 +276,7 @@ let server: [Target] = [
             "ClusterState", "Egress",
             "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
             "Bolt", "Cache", "Digests", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents", "Workers",
-            "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
+            "AWS", "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
         ] + nio, also: optimizedForSize),
 ]
 
@@ -406,8 +406,8 @@ let testTargets: [Target] = [
     tests(
         of: "Storage",
         with: [
-            "TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Secrets", "Telemetry", logging,
-            protobuf,
+            "TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Secrets", "Telemetry", "Egress",
+            logging, protobuf,
         ]),
     .testTarget(
         name: "AgentsTests",

@@ -20,6 +20,7 @@ public struct Applied: Sendable {
     public let changedStreams: [TaskKey]
     /// Bytes that the state names from now on and does not hold: whoever keeps the state keeps them.
     public let payloads: [BroughtPayload]
+    public let journal: JournalChanges
     /// The chain's hash after the entry.
     public let hash: StateHash
 }

@@ -200,7 +200,7 @@ extension ClusterState {
             index: position.index, session: envelope?.session, sequence: envelope?.sequence ?? 0, outcome: outcome,
             isDuplicate: isDuplicate, events: entry.events, assignments: entry.assignments,
             changedTasks: entry.changedTasks, changedProviders: entry.changedProviders.map(\.text),
-            changedStreams: entry.changedStreams, payloads: entry.payloads, hash: position.hash)
+            changedStreams: entry.changedStreams, payloads: entry.payloads, journal: entry.journal, hash: position.hash)
         entry.reset()
         return applied
     }

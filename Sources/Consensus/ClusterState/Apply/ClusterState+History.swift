@@ -39,6 +39,8 @@ extension ClusterState {
     mutating func noteAttempt(
         _ job: JobRecord, as end: NoteCode, error: String = "", _ key: TaskKey, _ record: inout TaskRecord
     ) {
+        let ended = EndedAttempt(task: key, spec: spec(of: key), job: job, outcome: end, endedWall: entry.wallTime)
+        entry.journal.endedAttempts.append(ended)
         guard keepsJournal else { return }
         var row = CheckpointRecord(attemptOf: job)
         row.note.code = end
@@ -70,6 +72,7 @@ extension ClusterState {
     mutating func dropUnwritten(_ rows: [CheckpointKey], of key: TaskKey, _ record: inout TaskRecord) {
         guard !rows.isEmpty else { return }
         for row in rows { removeCheckpoint(row, of: &record) }
+        entry.journal.droppedRows += rows.count
         var gap = CheckpointRecord()
         gap.note.code = .gap
         gap.note.count = UInt32(clamping: rows.count)

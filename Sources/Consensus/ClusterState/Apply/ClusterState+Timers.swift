@@ -48,6 +48,8 @@ extension ClusterState {
             let due = record.jobResumeAt
             for place in record.jobs.indices where record.jobs[place].resumeAt == due {
                 record.jobs[place].resumeAt = 0
+                // A backoff is not time spent waiting for a worker.
+                if supportsWorkerVersions { record.jobs[place].offeredWall = entry.wallTime }
             }
             putTask(record, at: key)
         case .queueResumption(let key):

@@ -14,6 +14,7 @@ struct EntryScratch: Sendable {
     var changedProviders: [BytesKey] = []
     var changedStreams: [TaskKey] = []
     var payloads: [BroughtPayload] = []
+    var journal = JournalChanges()
     var totals: TotalsRecord?
     var movesLeft = 0
     var assignmentsLeft = 0
@@ -31,6 +32,7 @@ struct EntryScratch: Sendable {
         changedProviders = []
         changedStreams = []
         payloads = []
+        journal = JournalChanges()
         totals = nil
     }
 }
