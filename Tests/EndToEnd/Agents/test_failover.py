@@ -2,6 +2,7 @@
 
 import os
 import signal
+import time
 
 import pytest
 from harness import NODES
@@ -28,6 +29,19 @@ def crash_and_restart(cluster):
     cluster.up()
 
 
+def crash_followers_first(cluster):
+    leader = cluster.leader()
+    followers = [cluster.pid(node) for node in NODES if node != leader]
+    for number in signal.SIGSTOP, signal.SIGKILL:
+        for process in followers:
+            os.kill(process, number)
+    # Meanwhile the leader appends their deaths, which moves their tasks to each other and to itself.
+    time.sleep(0.45)
+    cluster.script("kill", leader, "KILL")
+    cluster.script("start", leader)
+    cluster.up()
+
+
 def test_a_patch_survives_the_death_of_its_node(cluster, project):
     project.add(FILES)
     tasks = {}
@@ -46,9 +60,11 @@ def test_a_patch_survives_the_death_of_its_node(cluster, project):
         assert project.files[f"{kind}.md"] == b"first, second\n"
 
 
-@pytest.mark.parametrize("busy_node", NODES)
-def test_a_crash_of_all_nodes_fails_no_task_as_poison(cluster, project, busy_node):
-    """One node has all tasks. If it restarts first, some of them move to nodes that are still down."""
+@pytest.mark.parametrize(
+    ("busy_nodes", "crash"), [*(([node], crash_and_restart) for node in NODES), (NODES, crash_followers_first)]
+)
+def test_a_crash_of_all_nodes_fails_no_task_as_poison(cluster, project, busy_nodes, crash):
+    """If a node with tasks restarts first, some of them move to nodes that are still down."""
     project.add(FILES)
     submitted = {}
     for _ in range(3 * len(NODES)):
@@ -57,14 +73,14 @@ def test_a_crash_of_all_nodes_fails_no_task_as_poison(cluster, project, busy_nod
         assert script.held.wait(60)
     running = []
     for task_id in submitted:
-        if cluster.api("GET", f"/tasks/{task_id}?consistency=strong")["execution_metadata"]["node"] == busy_node:
+        if cluster.api("GET", f"/tasks/{task_id}?consistency=strong")["execution_metadata"]["node"] in busy_nodes:
             running.append(task_id)
         else:
             cluster.api("POST", f"/tasks/{task_id}/cancel")
             cluster.wait_for(task_id)
     assert running
 
-    crash_and_restart(cluster)
+    crash(cluster)
     for script in submitted.values():
         script.released.set()
     for task_id in running:

@@ -106,3 +106,28 @@ def test_a_child_of_the_own_queue_cannot_pass_on_a_target_that_the_worker_chose(
     assert parent.job["task_id"] == child
     assert "target of its parent" in parent.spawn(task_type="code_analysis", target=".").text
     assert "names a file" in parent.spawn(task_type="data_analysis", parameters=parameters).text
+
+
+@pytest.mark.parametrize("is_child_shared", [False, True])
+@pytest.mark.parametrize("has_team", [True, False])
+def test_a_shared_agent_starts_no_private_agent_of_its_user(
+    cluster, manager, user, outsider, is_child_shared, has_team
+):
+    private = manager.agent()
+    shared = outsider.agent(team=outsider.team if has_team else None)
+    cluster.api("PATCH", f"/agents/{shared}", {"shared": True, "child_task_types": [private]})
+    cluster.api("PATCH", f"/agents/{private}", {"shared": is_child_shared})
+    user.submit(shared)
+    for task_type, status in (shared, 200), (private, 200 if is_child_shared else 422):
+        (job,) = outsider.claim(shared, protocol=2)
+        spawn = {"lease": job["lease"], "name": "child", "task": {"title": "a child", "task_type": task_type}}
+        assert outsider.send("POST", "/work/spawn", spawn).status == status
+
+
+def test_a_task_without_a_team_does_not_join_the_teams_of_its_user(cluster, manager, outsider):
+    private = manager.agent()
+    agent = outsider.agent(child_task_types=[private])
+    Member(cluster, manager.team, outsider.team).submit(agent)
+    (job,) = outsider.claim(agent, protocol=2)
+    spawn = {"lease": job["lease"], "name": "child", "task": {"title": "a child", "task_type": private}}
+    assert outsider.send("POST", "/work/spawn", spawn).status == 422

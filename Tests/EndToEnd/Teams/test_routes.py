@@ -90,7 +90,7 @@ class World:
         return action
 
     def add_tasks(self, outside):
-        """An archived task, a completed one, a dead letter, one that awaits approval, and one with a worker."""
+        """An archived task, a completed one, a dead letter, one that awaits approval, a running one and its child."""
         cluster, owner = self.cluster, self.owner
         with settings(cluster, retained_limit_bytes=1):
             archived = owner.submit(title=MARKER, callback_url=outside.url, **CODE)
@@ -109,8 +109,9 @@ class World:
             owner.submit(self.name, title=MARKER, plan=plan),
             owner.submit(self.name, title=MARKER),
         ]
-        owner.claim(self.name, 30, worker=self.name, version=self.name)
-        return tasks
+        (job,) = owner.claim(self.name, 30, worker=self.name, version=self.name, protocol=2)
+        spawn = {"lease": job["lease"], "name": MARKER, "task": {"title": MARKER, "task_type": self.name}}
+        return [*tasks, owner.api("POST", "/work/spawn", spawn)["value"]["task_id"]]
 
     def requests(self):
         """Yields (operation, method, path, the names of the path's parameters)."""
@@ -201,6 +202,18 @@ def test_requests_cannot_refer_to_hidden_tasks(world):
             reply = world.other.send("POST", path, body)
             assert reply.status in (403, 404, 422) and MARKER not in reply.text, (body, reply)
         assert world.owner.api("POST", f"/rules/{world.name}/dry-run", {"task_id": task})["matches"]
+
+
+def test_a_worker_neither_starts_nor_reads_the_children_of_another_user(world):
+    other = Member(world.cluster, world.other.team + "-2")
+    agent = other.agent(child_task_types=[world.name])
+    other.submit(agent)
+    lease = other.claim(agent, protocol=2)[0]["lease"]
+    read = other.api("POST", "/work/children", {"lease": lease, "task_ids": world.tasks})
+    assert read["tasks"] == [None] * len(world.tasks)
+    if world.has_teams:
+        spawn = {"lease": lease, "name": "child", "task": {"title": "t", "task_type": world.name}}
+        assert other.send("POST", "/work/spawn", spawn).status == 422
 
 
 def test_mcp_tools(world):

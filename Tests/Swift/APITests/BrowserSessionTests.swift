@@ -64,12 +64,13 @@ struct BrowserSessionTests {
         }
     }
 
-    @Test("a node that is replaying its log rejects no credential as wrong")
+    @Test("a node that is replaying its log rejects no credential or name as wrong")
     func replayingNode() async throws {
         try await Self.withSession { node, cookie, _ async throws in
             node.cluster.behaviour.withLock { $0.hasRecovered = false }
             #expect(try await Self.refresh(node, cookie).status == 503)
             #expect(try await node.request("GET", "/api/v1/auth/me", key: "amas_not-replayed-yet").status == 503)
+            #expect(try await node.request("GET", "/api/v1/agents/not_replayed_yet").status == 503)
         }
     }
 

@@ -41,6 +41,16 @@ struct GateTests {
         #expect(tripped { $0.stored?[0].endings = 2 } == [.duplicateEffects])
     }
 
+    @Test("a waiting agent must end with each of its messages, once and in order")
+    func chats() {
+        func gates(_ received: [Int]?) -> [Gate] {
+            tripped { $0.chats = [WaitingAgents.Chat(taskID: "t3", sent: 2, received: received)] }
+        }
+        #expect(gates([1, 2]) == [])
+        #expect(gates([1, 1, 2]) == [.duplicateEffects])
+        for received in [nil, [1], [2, 1]] { #expect(gates(received) == [.lostAcknowledgements]) }
+    }
+
     @Test("a result that is older than its attempt was not fenced")
     func fencing() {
         #expect(tripped { $0.stored?[0].headStartSeconds = 1 } == [.unfencedResults])

@@ -30,14 +30,14 @@ export function useAgents(): Resource<Agent[]> {
   );
 }
 
-/** Returns whether the caller has a permission for the tasks of a user. */
+/** Returns whether the caller has a permission for a task. */
 export function useTaskPermission(): (
   permission: "task:create" | "task:cancel" | "task:delete" | "task:execute" | "task:approve",
-  creator?: string,
+  task: { created_by?: string; assignee?: string | null },
 ) => boolean {
   const account = useAccount();
-  return (permission, creator) =>
-    account.may(permission) && (account.reaches_all_tasks === true || creator === account.name);
+  return (permission, { created_by, assignee }) =>
+    account.may(permission) && (account.reaches_all_tasks === true || [created_by, assignee].includes(account.name));
 }
 
 const failureTexts: Record<string, string> = {

@@ -72,8 +72,8 @@ export function BulkDialog({ bulk, onDone, onClose }: Props): ReactElement {
   async function perform(key: string): Promise<string> {
     const targets = failures.length ? failures : await bulk.targets();
     const total = targets.length;
-    const { succeeded, failed, isStopped } = await run(targets, async ({ task_id, created_by }) => {
-      if (!mayFor(permission, created_by)) throw new Error("You may not control this user's tasks");
+    const { succeeded, failed, isStopped } = await run(targets, async ({ task_id, ...task }) => {
+      if (!mayFor(permission, task)) throw new Error("You may not control this user's tasks");
       await api(operation, { path: { task_id }, idempotencyKey: `${key}-${task_id}` });
     });
     const summary = `${done} ${count(succeeded)} of ${plural(total, "task")}.`;

@@ -181,9 +181,9 @@ function DeadLetters(): ReactElement {
                 {
                   header: "Actions",
                   kind: "actions",
-                  cell: ({ task_id, title, created_by }) => (
+                  cell: ({ task_id, title, ...letter }) => (
                     <>
-                      {mayFor("task:execute", created_by) && (
+                      {mayFor("task:execute", letter) && (
                         <>
                           <ResumeButton className="small" taskID={task_id} subject={title} />
                           <DialogButton
@@ -202,7 +202,7 @@ function DeadLetters(): ReactElement {
                           </DialogButton>
                         </>
                       )}
-                      {mayFor("task:cancel", created_by) && (
+                      {mayFor("task:cancel", letter) && (
                         <DialogButton
                           className="small"
                           label="Purge"

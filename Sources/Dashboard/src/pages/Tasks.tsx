@@ -191,7 +191,7 @@ function TaskTable({ tasks: latest, listsFailures, empty }: TaskTableProps): Rea
   const select = (ids: string[]): void => setSelection(ids.length ? { ids, rows: tasks } : undefined);
   const ids = selection?.ids ?? [];
   const selectable = tasks.filter((task) =>
-    mayFor(isFinished(task.status) ? "task:execute" : "task:cancel", task.created_by),
+    mayFor(isFinished(task.status) ? "task:execute" : "task:cancel", task),
   );
   const selected = selectable.filter((task) => ids.includes(task.task_id));
   return (

@@ -8,6 +8,7 @@ export interface Target {
   task_id: string;
   title?: string;
   created_by?: string;
+  assignee?: string | null;
 }
 
 type Failure = Target & { problem: string };

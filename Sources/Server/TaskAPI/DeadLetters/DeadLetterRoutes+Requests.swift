@@ -26,6 +26,7 @@ extension DeadLetterRoutes {
                 json.field("title", letter.record.title)
                 json.field("task_type", letter.record.taskType)
                 json.field("created_by", letter.record.createdBy)
+                json.field("assignee", letter.record.ownership.assignee)
                 json.field("reason", letter.record.failure.reason?.name)
                 json.field("message", letter.record.failure.message)
                 json.field("attempts", letter.record.attempts)

@@ -19,12 +19,13 @@ export function StartedWork({ name, keyId }: { name: string; keyId?: string }): 
   );
   return (
     <Loaded resource={work}>
-      {({ tasks, held_tasks, leases, secrets, automation }) => (
+      {({ tasks, held_tasks, leases, secrets, automation, callbacks }) => (
         <Facts
           items={{
             "Unfinished tasks": `${tasks} (${held_tasks} held)`,
             Leases: `${leases}`,
             Secrets: secrets.join(", ") || "none",
+            "Callbacks of held work": callbacks.join(", ") || "none",
             "Schedules and rules":
               automation.map((item) => item.name + (item.paused_reason ? " (paused)" : "")).join(", ") || "none",
           }}
@@ -98,13 +99,23 @@ function Decisions({ name }: { name: string }): ReactElement {
         subject={name}
         title={`Reassign the held work of ${name}`}
         onConfirm={(values) =>
-          api("POST /api/v1/users/{name}/work/reassign", { path, body: { to: values("to").trim() } }).then(summary)
+          api("POST /api/v1/users/{name}/work/reassign", {
+            path,
+            body: { to: values("to").trim(), accept_callbacks: values("accept_callbacks") ? true : undefined },
+          }).then(summary)
         }
       >
         <StartedWork name={name} />
         <Field label="New owner" hint="The work continues with this user's permissions.">
           <input name="to" autoCapitalize="none" required />
         </Field>
+        <label className="check">
+          <input name="accept_callbacks" type="checkbox" />
+          <span>
+            Accept the callbacks
+            <span className="muted small block">Results go to the URLs that the revoked user or key has chosen.</span>
+          </span>
+        </label>
       </DialogButton>
       <DialogButton
         className="small"

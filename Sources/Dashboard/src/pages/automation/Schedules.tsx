@@ -65,7 +65,7 @@ export function Schedules(): ReactElement {
                 {
                   header: "Actions",
                   kind: "actions",
-                  cell: (one) => mayFor("task:create", one.owner) && <Actions schedule={one} />,
+                  cell: (one) => mayFor("task:create", { created_by: one.owner }) && <Actions schedule={one} />,
                 },
               ]}
             />

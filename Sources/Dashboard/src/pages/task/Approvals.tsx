@@ -40,13 +40,14 @@ function Background({ task }: { task: Task }): ReactElement {
 }
 
 function Approval({ task, step, showsTask }: Props): ReactElement {
-  const mayDecide = useTaskPermission()("task:approve", task.created_by);
+  const mayDecide = useTaskPermission()("task:approve", task);
   const agent = useAgents().data?.find((one) => one.agent_id === step.agent);
   // A running step has asked to take one action. The decision names the request, so it cannot apply to a later one.
   const request = step.approval?.request ?? undefined;
   const parameters: Record<string, unknown> = { ...(request ? {} : task.parameters), ...step.approval?.parameters };
   const patch = step.agent === "integration_agent" && request === "propose_patch" ? parameters.patch : undefined;
   if (typeof patch === "string") parameters.patch = undefined;
+  const absence = request && !step.approval?.parameters ? "shown to those who may control or approve the task" : "none";
   const path = { task_id: task.task_id };
   const subject = `step ${step.id} of ${task.title}`;
   return (
@@ -60,7 +61,7 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
           Tools: !request && agent?.tools.map((tool) => tool.name).join(", "),
           Target: task.target && <code>{task.target}</code>,
           [request ? "Details" : "Parameters"]:
-            Object.keys(parameters).length > 0 ? <pre>{exactText(parameters)}</pre> : "none",
+            Object.keys(parameters).length > 0 ? <pre>{exactText(parameters)}</pre> : absence,
           Description: task.description && <span className="lines">{task.description}</span>,
           Requested: (
             <>

@@ -27,7 +27,7 @@ interface ResumeFromProps {
 
 /** Offered only where it can succeed: a completed step keeps its result, and an error that is retried is not stored. */
 export function ResumeFromButton({ task, progress, checkpoint }: ResumeFromProps): ReactElement | null {
-  const mayResume = useTaskPermission()("task:execute", task.created_by);
+  const mayResume = useTaskPermission()("task:execute", task);
   const { name, step, replayed } = checkpoint;
   const isStepCompleted = progress?.steps.some(({ id, status }) => id === step && status === "completed");
   if (!mayResume || task.status !== "failed" || !name || !step || isStepCompleted || replayed === false) return null;

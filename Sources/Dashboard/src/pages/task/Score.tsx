@@ -19,7 +19,7 @@ export function Score({ task }: { task: Task }): ReactElement {
     { pollSeconds: 30 },
   );
   const score = feedback.data?.score;
-  const button = mayFor("task:execute", task.created_by) && feedback.data && (
+  const button = mayFor("task:execute", task) && feedback.data && (
     <DialogButton
       label={score == null ? "Give feedback" : "Change feedback"}
       title="How good is this result?"

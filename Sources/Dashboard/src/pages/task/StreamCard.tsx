@@ -18,8 +18,8 @@ const followPixels = 40;
 /** What the task's agents emit, and a box for the messages that they wait for. */
 export function StreamCard({ task, progress, onChange }: Props): ReactElement | null {
   const mayFor = useTaskPermission();
-  const maySend = mayFor("task:execute", task.created_by);
-  const mayRead = maySend || mayFor("task:cancel", task.created_by) || mayFor("task:approve", task.created_by);
+  const maySend = mayFor("task:execute", task);
+  const mayRead = maySend || mayFor("task:cancel", task) || mayFor("task:approve", task);
   const { blocks, isCut, error, addSent } = useStream(
     task.task_id,
     mayRead ? task.execution_metadata.attempt : undefined,

@@ -71,6 +71,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
       <span>
         {task.task_type} · created by {task.created_by}
         {task.team && ` for ${task.team}`} <Time value={task.created_at} />
+        {task.assignee && ` · reassigned to ${task.assignee}`}
       </span>
       <code>{task.task_id}</code>
       {task.parent_id && <Link to={taskPath(task.parent_id)}>Parent task</Link>}
@@ -166,7 +167,7 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
     await api("POST /api/v1/tasks/{task_id}/execute", { path, idempotencyKey });
     return "The task will run.";
   }
-  const mayExecute = mayFor("task:execute", task.created_by);
+  const mayExecute = mayFor("task:execute", task);
   const isFailedParent = task.status === "failed" && task.execution_metadata.children > 0;
   return (
     <>
@@ -181,7 +182,7 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
           <RepeatedEffectsWarning />
         </DialogButton>
       )}
-      {mayFor("task:delete", task.created_by) && isFinished(task.status) && (
+      {mayFor("task:delete", task) && isFinished(task.status) && (
         <DialogButton
           label="Delete"
           title="Delete this task?"
@@ -196,7 +197,7 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
           <p>Its results, findings, events and deliveries are deleted for good. Its audit records stay.</p>
         </DialogButton>
       )}
-      {mayFor("task:cancel", task.created_by) && (!isFinished(task.status) || isFailedParent) && (
+      {mayFor("task:cancel", task) && (!isFinished(task.status) || isFailedParent) && (
         <DialogButton
           label={isFailedParent ? "Cancel children" : "Cancel task"}
           title={isFailedParent ? "Cancel the unfinished children of this task?" : "Cancel this task?"}
