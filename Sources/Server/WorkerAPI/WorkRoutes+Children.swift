@@ -104,6 +104,9 @@ extension WorkRoutes {
     }
 
     private func outcome(of child: StoredTask) async throws(Problem) -> [UInt8] {
+        guard !child.isLostInRecovery else {
+            throw Problem(.valueLost, "the outcome of the child \(child.key.id) was lost with PostgreSQL's data")
+        }
         var result = child.result
         if let text = result, let file = AgentResult.DataFile(inResult: text),
             let null = RawJSON.member("data", of: text)

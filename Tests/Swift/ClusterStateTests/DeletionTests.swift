@@ -32,6 +32,24 @@ struct DeletionTests {
         return try Cluster(nodes: 1, limits: limits, version: version)
     }
 
+    @Test("a dependency and a baseline are needed until their reader finishes, also after a restart")
+    func neededTasks() throws {
+        var cluster = try cluster()
+        let ids = ["dependency", "baseline", "other"]
+        for id in ids { try cluster.finished(id) }
+        try cluster.submit("reader") {
+            $0.dependsOn = ["dependency"]
+            $0.baselineTaskID = "baseline"
+        }
+        try cluster.evictAll()
+        try cluster.restart()
+        #expect(ids.map { cluster.state.isNeeded(key($0), parentID: nil) } == [true, true, false])
+        #expect(cluster.state.baselinesInUse == [key("baseline")])
+        try cluster.run("reader")
+        #expect(ids.map { cluster.state.isNeeded(key($0), parentID: nil) } == [false, false, false])
+        #expect(cluster.state.baselinesInUse.isEmpty)
+    }
+
     @Test("a finished task is gone with its events, feedback and documents, and its ID cannot be used")
     func removes() throws {
         var cluster = try cluster()

@@ -143,7 +143,7 @@ struct DeletionTests {
                 return counts
             }
             func expireTasks() async throws -> Int {
-                let tasks = try await maintenance.expiredTasks(before: first, of: cluster)
+                let tasks = try await maintenance.expiredTasks(before: first, of: cluster).map(\.key)
                 return try await maintenance.expire(
                     tasks + [key("young"), key("unfinished")], before: first, of: cluster)
             }

@@ -49,6 +49,7 @@ extension ClusterState {
         let old = tables.specs.rows[key]
         let byteCount = tables.specs.put(spec, at: key, &entry.changes)
         account(for: spec, byteCount, insteadOf: old, &record)
+        indexes.sources.specChanged(key, to: spec)
     }
 
     mutating func putStep(_ step: StepRecord, at key: StepKey, of record: inout TaskRecord) {
@@ -84,7 +85,10 @@ extension ClusterState {
     // Each returns the bytes that the row and what it names have taken.
 
     @discardableResult
-    mutating func removeSpec(_ key: TaskKey) -> UInt64 { forget(tables.specs.remove(key, &entry.changes)) }
+    mutating func removeSpec(_ key: TaskKey) -> UInt64 {
+        indexes.sources.specChanged(key, to: nil)
+        return forget(tables.specs.remove(key, &entry.changes))
+    }
     @discardableResult
     mutating func removeStep(_ key: StepKey) -> UInt64 { forget(tables.steps.remove(key, &entry.changes)) }
     @discardableResult

@@ -42,11 +42,22 @@ extension ClusterState {
         return tables.buckets[NumberKey(Self.bucket(of: key, count: limits.evictionBuckets))]?.archiveRevision ?? 0
     }
 
-    /// An unfinished task that depends on this one. Walks over all tasks.
+    /// An unfinished task that has this one as a dependency or as its baseline.
     public func unfinishedDependent(of key: TaskKey) -> TaskKey? {
-        tables.tasks.rows.first { other, row in
-            !row.record.status.isTerminal && other.hasSameTenant(as: key)
-                && spec(of: other).dependsOn.contains { Bytes.equal($0, key.id) }
-        }?.key
+        indexes.sources.readers.tasks(under: key).first { isUnfinished($0) }
     }
+
+    /// Whether retention must keep a task that PostgreSQL has as finished, because an unfinished task needs it.
+    public func isNeeded(_ key: TaskKey, parentID: String?) -> Bool {
+        if let parentID, let parent = TaskKey(tenant: key.tenant, id: parentID), isUnfinished(parent) { return true }
+        // The task itself can have been resumed since its row was written.
+        return isUnfinished(key) || hasUnfinishedDescendants(key) || unfinishedDependent(of: key) != nil
+    }
+
+    /// The baselines of unfinished tasks.
+    public var baselinesInUse: Set<TaskKey> {
+        Set(indexes.sources.baselines.filter { isUnfinished($0.key) }.map { $0.value })
+    }
+
+    private func isUnfinished(_ key: TaskKey) -> Bool { tables.tasks[key]?.status.isTerminal == false }
 }

@@ -38,6 +38,7 @@ extension ClusterState {
             guard let (key, record) = tables.specs.restore(key: key, record: record, through: &restoration.specs)
             else { return false }
             restoration.plannedSteps[key] = record.steps.count
+            indexes.sources.specChanged(key, to: record)
             return restorePayloads(of: record)
         case .tasks:
             guard let (key, record) = tables.tasks.restore(key: key, record: record), record.isSound else {

@@ -11,7 +11,7 @@ struct CanonicalDecoder: SwiftProtobuf.Decoder {
 
     enum Depth {
         case whole
-        /// Checks text and bytes, but leaves them empty, except the digests of payload parts.
+        /// Checks text and bytes, but leaves them empty, except the digests of payload parts and the sources of a task.
         case outline
     }
 
@@ -21,9 +21,17 @@ struct CanonicalDecoder: SwiftProtobuf.Decoder {
         case delimited = 2
     }
 
+    /// The fields of `TaskSpec` that `SourceIndex` reads.
+    private enum SourceField: Int {
+        case dependsOn = 9
+        case baselineTaskID = 22
+    }
+
     private let bytes: UnsafeRawBufferPointer
     private let depth: Depth
     private var position: Int = 0
+    private var isSpec = false
+    private var fieldNumber = 0
     /// The wire type of the field whose value has not been read yet.
     private var unread: UInt64?
 
@@ -51,6 +59,7 @@ struct CanonicalDecoder: SwiftProtobuf.Decoder {
 
     private static func decode<M: SwiftProtobuf.Message>(_ bytes: UnsafeRawBufferPointer, _ depth: Depth) throws -> M {
         var (message, decoder) = (M(), Self(bytes, M.self == PayloadPart.self ? .whole : depth))
+        decoder.isSpec = M.self == TaskSpec.self
         try message.decodeMessage(decoder: &decoder)
         // A message without fields reads none.
         guard decoder.position == bytes.count, decoder.unread == nil else { throw Unusual() }
@@ -64,7 +73,8 @@ struct CanonicalDecoder: SwiftProtobuf.Decoder {
         let tag: UInt64 = try nextVarint()
         guard position - start <= 2 else { throw Unusual() }
         unread = tag & 7
-        return Int(tag >> 3)
+        fieldNumber = Int(tag >> 3)
+        return fieldNumber
     }
 
     // MARK: Fields
@@ -165,6 +175,7 @@ struct CanonicalDecoder: SwiftProtobuf.Decoder {
     private mutating func text() throws -> String {
         let field: UnsafeRawBufferPointer = try delimited()
         guard Bytes.isUTF8(field) else { throw Unusual() }
-        return depth == .whole ? String(decoding: field, as: UTF8.self) : ""
+        let isKept = depth == .whole || isSpec && SourceField(rawValue: fieldNumber) != nil
+        return isKept ? String(decoding: field, as: UTF8.self) : ""
     }
 }

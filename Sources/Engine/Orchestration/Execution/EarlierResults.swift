@@ -12,19 +12,21 @@ struct EarlierResults: Sendable {
     /// Findings of one result that are handed on.
     private static let findings = 20
 
-    /// - Throws: where a task that has left the state cannot be read now.
+    /// - Throws: `DependencyFault`, or `StorageError` if a task that has left the state cannot be read now.
     @inline(never)
-    func before(_ ordinal: UInt32, of key: TaskKey) async throws(StorageError) -> [EarlierResult] {
+    func before(_ ordinal: UInt32, of key: TaskKey) async throws -> [EarlierResult] {
         guard let view = state.task(key) else { return [] }
         var results: [EarlierResult] = []
         for id in view.spec.dependsOn {
-            guard let dependency = TaskKey(tenant: key.tenant, id: id), let task = try await task(dependency) else {
-                continue
-            }
-            results.append(Self.result(of: task))
+            guard let dependency = TaskKey(tenant: key.tenant, id: id) else { continue }
+            let found = try await self.task(dependency)
+            results.append(Self.result(of: try DependencyFault.check(found, dependency)))
         }
         let needed = view.spec.ancestors(of: ordinal)
-        guard !needed.isEmpty, let task = await live(view) else { return results }
+        guard !needed.isEmpty else { return results }
+        guard let task = await live(view) else {
+            throw StorageError.unavailable(reason: "the results of earlier steps cannot be read from this node's disk")
+        }
         for execution in task.currentExecutions where needed.contains(execution.step) {
             guard execution.status == .completed else { continue }
             results.append(

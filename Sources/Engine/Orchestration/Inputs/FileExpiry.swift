@@ -8,12 +8,17 @@ public struct FileExpiry: Sendable {
 
     private let files: FileStore
     private let cluster: Cluster
+    private let archive: TaskArchiveReader?
     private let otherUploads: @Sendable () -> Set<String>
 
     /// - Parameter otherUploads: the uploads to keep besides those of unfinished tasks.
-    public init(_ files: FileStore, cluster: Cluster, keeping otherUploads: @escaping @Sendable () -> Set<String>) {
+    public init(
+        _ files: FileStore, cluster: Cluster, archive: TaskArchiveReader?,
+        keeping otherUploads: @escaping @Sendable () -> Set<String>
+    ) {
         self.files = files
         self.cluster = cluster
+        self.archive = archive
         self.otherUploads = otherUploads
     }
 
@@ -21,9 +26,12 @@ public struct FileExpiry: Sendable {
         LeaderDuty(name: "remove expired files", wakesOn: LeaderDuty.timeOnly, timing: .paced(by: Self.interval)) { _ in
             guard cluster.state.machineVersion >= ClusterState.inputsSince else { return .idle }
             // A strong read, so that a deposed leader does not overlook a task that needs an upload.
-            if (try? await cluster.read(.strong)) != nil {
+            // The state names the checkpoints of a resumed task only once it is restored.
+            if (try? await cluster.read(.strong))?.restoringCount == 0 {
+                let baselines = try await EarlierResults(state: cluster.state, archive: archive).baselineFiles()
                 let inUse = {
                     otherUploads().union(cluster.state.uploadsInUse).union(cluster.state.checkpointFilesInUse)
+                        .union(baselines)
                 }
                 while !Task.isCancelled, try await files.removeExpired(inUse: inUse) > 0 {}
             }

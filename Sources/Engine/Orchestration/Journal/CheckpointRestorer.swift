@@ -30,6 +30,8 @@ public struct CheckpointRestorer: Sendable {
             name: "delete expired checkpoints in PostgreSQL", wakesOn: LeaderDuty.timeOnly,
             timing: .paced(by: Self.expiryInterval)
         ) { _ in
+            // A resumed task still needs its parts, however long PostgreSQL has been down.
+            guard cluster.state.restoringCount == 0 else { return .sleep(Self.expiryInterval) }
             guard cluster.state.keepsJournal, let identity = ClusterIdentity(cluster.state) else { return .idle }
             while !Task.isCancelled, try await store.removeExpiredParts(of: identity) > 0 {}
             return .sleep(Self.expiryInterval)

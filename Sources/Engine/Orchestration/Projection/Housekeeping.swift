@@ -25,6 +25,9 @@ public struct Housekeeping: Sendable {
     private struct NextCutoff {
         var due = ContinuousClock.now
         var periods: Periods?
+        /// The end of the last full batch. The search starts after it until the next cutoff, so that tasks which must
+        /// stay are not read in every pass.
+        var searchedThrough: Maintenance.ExpiredTask?
     }
 
     private let cluster: Cluster
@@ -78,7 +81,12 @@ public struct Housekeeping: Sendable {
         }
         if isDue { next = NextCutoff(due: .now + Self.cutoffInterval, periods: periods) }
         // Also while the cutoff stands, because PostgreSQL may have gone back in time.
-        try await inBatches { cluster async throws(StorageError) in try await expireTasks(of: cluster) }
+        var last = next.searchedThrough
+        try await inBatches { cluster async throws(StorageError) in
+            let count = try await expireTasks(after: &last, of: cluster)
+            if count == Maintenance.expiryBatch { next.searchedThrough = last }
+            return count
+        }
         if isDue {
             try await inBatches { cluster async throws(StorageError) in try await expireEvents(of: cluster) }
             let oldest = Self.time(Settings.cutoff(days: Self.deletionFeedDays, at: Self.now) ?? 0)
@@ -97,10 +105,16 @@ public struct Housekeeping: Sendable {
     }
 
     /// The state first: after the rows are gone, nothing would name the tasks again.
-    private func expireTasks(of identity: ClusterIdentity) async throws(StorageError) -> Int {
+    /// - Returns: the number of examined tasks, including those that an unfinished task needs.
+    private func expireTasks(
+        after last: inout Maintenance.ExpiredTask?, of identity: ClusterIdentity
+    ) async throws(StorageError) -> Int {
         guard let cutoff = Self.cutoff(cluster.state.tasksExpiredWall, days: cluster.state.settings.taskRetentionDays)
         else { return 0 }
-        let tasks = try await maintenance.expiredTasks(before: cutoff, of: identity)
+        let found = try await maintenance.expiredTasks(before: cutoff, after: last, of: identity)
+        // A strong read, so that a deposed leader does not overlook a task that needs one of these.
+        guard !found.isEmpty, let state = try? await cluster.read(.strong) else { return 0 }
+        let tasks = found.filter { !state.isNeeded($0.key, parentID: $0.parentID) }.map(\.key)
         let traced = tasks.filter(cluster.state.hasTraces)
         if let tenant = traced.first?.tenant {
             let command = TasksExpired.with { $0.taskIds = traced.map(\.id) }
@@ -108,7 +122,8 @@ public struct Housekeeping: Sendable {
         }
         let count = try await maintenance.expire(tasks, before: cutoff, of: identity)
         expired.with("tasks").increment(by: count)
-        return count
+        last = found.last
+        return found.count
     }
 
     private func expireEvents(of identity: ClusterIdentity) async throws(StorageError) -> Int {

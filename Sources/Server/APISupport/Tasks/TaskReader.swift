@@ -69,6 +69,17 @@ package struct TaskReader: RequestHandler {
         return document
     }
 
+    /// A completed task whose result a step needs.
+    package func dependency(_ key: TaskKey, in state: ClusterState) async throws(Problem) -> StoredTask {
+        var task = try await live(key, state)
+        if task == nil { task = try await stored(key).get() }
+        do throws(DependencyFault) {
+            return try DependencyFault.check(task, key)
+        } catch {
+            throw Problem(error.isTemporary ? .storeUnavailable : .valueLost, error.message)
+        }
+    }
+
     /// What PostgreSQL has. Without one nothing ever leaves the live state, so there is nothing else to find.
     package func stored(_ key: TaskKey) async -> Result<StoredTask?, Problem> {
         guard let store, let identity = ClusterIdentity(cluster.state), !cluster.state.isDeleted(key) else {

@@ -12,6 +12,9 @@ struct InputsFeature: NodeFeature {
     init(_ settings: InputSettings, on node: NodeParts, api: BaseAPI) {
         routeGroups = [UploadRoutes(api.context, files: node.files), SecretRoutes(api.context, vault: node.vault)]
         let cluster = node.cluster
-        duties = [FileExpiry(node.files, cluster: cluster, keeping: { cluster.state.uploadsOfAutomation }).duty]
+        let expiry = FileExpiry(
+            node.files, cluster: cluster, archive: node.stores?.archive(of: cluster),
+            keeping: { cluster.state.uploadsOfAutomation })
+        duties = [expiry.duty]
     }
 }

@@ -13,22 +13,40 @@ public struct Maintenance: Sendable {
 
     public init(pool: PostgresPool) { self.pool = pool }
 
+    /// A task that is old enough for retention.
+    public struct ExpiredTask: Sendable {
+        public let key: TaskKey
+        public let parentID: String?
+        fileprivate let completedAt: WallTime
+    }
+
     /// The oldest tasks of one tenant that finished before the cutoff.
-    public func expiredTasks(before cutoff: WallTime, of cluster: ClusterIdentity) async throws(StorageError)
-        -> [TaskKey]
-    {
+    /// - Parameter last: the end of the previous batch, so that tasks which must stay do not hold up the others.
+    public func expiredTasks(
+        before cutoff: WallTime, after last: ExpiredTask? = nil, of cluster: ClusterIdentity
+    ) async throws(StorageError) -> [ExpiredTask] {
         let statement = PostgresStatement(
             """
-            SELECT n.tenant, t.task_id FROM task_tenants() AS n (tenant), LATERAL (
-                SELECT task_id FROM tasks WHERE tenant = n.tenant COLLATE "C" AND completed_at < $1::timestamptz
-                ORDER BY completed_at LIMIT \(Self.expiryBatch)) t
-            """, [.timestamptz(cutoff)])
-        let keys = try await pool.rows(statement, of: cluster, operation: "retention", timeout: Self.timeout)
-            .decoded { row throws(PostgresError) in
-                TaskKey(tenant: try row.decode("tenant"), id: try row.decode("task_id"))
-            }
-            .compactMap(\.self)
-        return keys.filter { $0.tenant.utf8.elementsEqual(keys[0].tenant.utf8) }
+            SELECT t.* FROM task_tenants() AS n (tenant), LATERAL (
+                SELECT tenant, task_id, completed_at, execution_metadata ->> 'parent_id' AS parent_id FROM tasks
+                WHERE tenant = n.tenant COLLATE "C" AND completed_at < $1::timestamptz
+                    AND completed_at >= CASE WHEN n.tenant = $2::text THEN $3::timestamptz ELSE '-infinity' END
+                    AND (n.tenant <> $2::text OR completed_at > $3::timestamptz OR task_id > $4::text)
+                ORDER BY completed_at, task_id LIMIT \(Self.expiryBatch)) t
+            WHERE n.tenant COLLATE "C" >= $2::text ORDER BY t.tenant, t.completed_at, t.task_id
+            """,
+            [
+                .timestamptz(cutoff), .text(last?.key.tenant ?? ""), .timestamptz(last?.completedAt),
+                .text(last?.key.id ?? ""),
+            ])
+        let tasks = try await pool.rows(statement, of: cluster, operation: "retention", timeout: Self.timeout)
+            .decoded(Self.expiredTask).compactMap(\.self)
+        return tasks.filter { $0.key.tenant.utf8.elementsEqual(tasks[0].key.tenant.utf8) }
+    }
+
+    private static func expiredTask(_ row: PostgresRow) throws(PostgresError) -> ExpiredTask? {
+        guard let key = TaskKey(tenant: try row.decode("tenant"), id: try row.decode("task_id")) else { return nil }
+        return ExpiredTask(key: key, parentID: try row.decode("parent_id"), completedAt: try row.time("completed_at"))
     }
 
     /// Deletes those of `expiredTasks` that have not run again since.

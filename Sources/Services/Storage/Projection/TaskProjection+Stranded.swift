@@ -22,7 +22,7 @@ extension TaskProjection {
     private static let ending = """
         WITH ended AS (
             UPDATE tasks t SET status = s.status, revision = s.revision, completed_at = now(), updated_at = now(),
-                error_details = jsonb_build_object('reason', 'lost_in_recovery',
+                error_details = jsonb_build_object('reason', '\(StoredTask.lostInRecovery)',
                     'message', 'the cluster or its database was recovered without this task or its result; it may have run')
             FROM unnest($1::bigint[], $2::text[], $3::bigint[]) AS s (id, status, revision)
             WHERE t.id = s.id AND t.revision < s.revision RETURNING t.tenant, t.task_id

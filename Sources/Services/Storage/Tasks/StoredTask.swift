@@ -146,4 +146,9 @@ public struct StoredExecution: Sendable, Equatable {
 
 extension StoredTask {
     public var ownership: Ownership { Ownership(owner: createdBy, team: team, assignee: assignee) }
+
+    static let lostInRecovery = "lost_in_recovery"
+
+    /// Whether a recovery has finished the row without the task's result and journal.
+    public var isLostInRecovery: Bool { failure?.reason == Self.lostInRecovery }
 }
