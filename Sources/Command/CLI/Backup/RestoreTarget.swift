@@ -11,6 +11,8 @@ struct RestoreTarget {
         var generation: UInt16
         /// The audit records of the changes since the backup, which the restore undoes.
         var undone: [String] = []
+        /// The tasks of the backup that have finished since.
+        var laterOutcomes: [LaterOutcome] = []
     }
 
     /// The schema of PostgreSQL ends here.
@@ -61,7 +63,10 @@ struct RestoreTarget {
                 """
             )
         }
-        if let database { findings.undone = try await undone(in: AuditQueries(pool: pool), of: database.cluster) }
+        if let database {
+            findings.undone = try await undone(in: AuditQueries(pool: pool), of: database.cluster)
+            findings.laterOutcomes = try await LaterOutcome.read(after: backup, from: pool, of: database.cluster)
+        }
         return findings
     }
 

@@ -106,12 +106,17 @@ struct BackupCommand: ParsableCommand {
             ).check()
             Terminal.output(BackupSummary(state: state).text(.table, file: file))
             if let table = findings.table { Terminal.output(table) }
+            if !findings.laterOutcomes.isEmpty {
+                Terminal.output(
+                    "tasks that have finished since the backup and stay finished: \(findings.laterOutcomes.count)")
+            }
             guard !dryRun else { return }
             let server = node.raftServer()
             let address = server.peers[node.node] ?? server.advertised ?? server.listen
-            let refounding = Refounding(
+            var refounding = Refounding(
                 node: node.node, name: node.name, peerAddress: "\(address)", generation: findings.generation,
                 wallTimeMicroseconds: UInt64(time(nil)) * 1_000_000)
+            refounding.laterOutcomes = findings.laterOutcomes
             try CommandFailure.reporting {
                 try QuorumRecovery.restore(server, from: state, payloads: payloads, by: refounding)
             }

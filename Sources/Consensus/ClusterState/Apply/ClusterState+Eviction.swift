@@ -6,6 +6,10 @@ extension ClusterState {
         guard let record = removeTask(key) else { preconditionFailure("the index names tasks") }
         precondition(record.isRetained, "only what ended and is in PostgreSQL is evicted")
         count { $0.evictions += 1 }
+        putTombstone(for: record, at: key)
+    }
+
+    mutating func putTombstone(for record: TaskRecord, at key: TaskKey) {
         var tombstone = TombstoneRecord()
         tombstone.statusCode = record.statusCode
         tombstone.revision = record.revision

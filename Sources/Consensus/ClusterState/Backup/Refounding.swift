@@ -11,6 +11,8 @@ public struct Refounding: Sendable {
     private let peerAddress: String
     private let generation: UInt16
     private let wallTimeMicroseconds: UInt64
+    /// These tasks stay finished instead of running again.
+    public var laterOutcomes: [LaterOutcome] = []
 
     /// - Parameters:
     ///   - generation: above the backup's, and above any that has written to the database.
@@ -33,6 +35,7 @@ public struct Refounding: Sendable {
         state.begin(index: state.index.next, term: term, envelope: nil)
         state.changeCluster { $0.generation = UInt32(generation) }
         state.pauseAutomation()
+        state.adopt(laterOutcomes)
         for former in state.nodes { state.forgetNode(former.id) }
         for (key, _) in state.tables.members.rows { state.tables.members.remove(key, &state.entry.changes) }
         state.tables.members.put(record(folder), at: NumberKey(node.rawValue), &state.entry.changes)
