@@ -26,6 +26,7 @@ drills:
   - ../drills/poison-task.yaml
   - ../drills/postgres.yaml
   - ../drills/power-loss.yaml
+  - ../drills/promoted-replica.yaml
   - ../drills/providers.yaml
   - ../drills/quorum-loss.yaml
   - ../drills/reconnect-storm.yaml

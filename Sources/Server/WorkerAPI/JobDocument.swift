@@ -86,16 +86,10 @@ struct JobDocument {
                 parameters.filter { !names.contains($0.name) } + members.map { ($0.name, text[$0.value.range]) }
         }
         for dependency in spec.dependsOn.compactMap({ TaskKey(tenant: key.tenant, id: $0) }) {
-            do throws(Problem) {
-                let task = try await tasks.document(dependency, state, isStrong: true)
-                if let result = task.result { inputs.append((dependency.id, result, dependency)) }
-                for step in task.currentExecutions where task.currentExecutions.count > 1 && step.status == .completed {
-                    if let result = step.result {
-                        inputs.append(("\(dependency.id)/\(step.stepID)", result, dependency))
-                    }
-                }
-            } catch {
-                guard error.code == .notFound else { throw error }
+            let task = try await tasks.dependency(dependency, in: state)
+            if let result = task.result { inputs.append((dependency.id, result, dependency)) }
+            for step in task.currentExecutions where task.currentExecutions.count > 1 && step.status == .completed {
+                if let result = step.result { inputs.append(("\(dependency.id)/\(step.stepID)", result, dependency)) }
             }
         }
         let needed = spec.ancestors(of: job.record.step)

@@ -10,13 +10,13 @@ public struct StoredHistory: Sendable {
     public let journal: JournalStore
     public let usage: UsageStore
 
-    public init(pool: PostgresPool, limits: StorageLimits = StorageLimits()) {
+    public init(pool: PostgresPool, limits: StorageLimits = StorageLimits(), writer: DirectWriter? = nil) {
         tasks = TaskQueries(pool: pool, limits: limits)
         events = EventQueries(pool: pool, limits: limits)
         figures = FigureQueries(pool: pool, limits: limits)
-        notifications = NotificationQueries(pool: pool, limits: limits)
+        notifications = NotificationQueries(pool: pool, limits: limits, writer: writer)
         learning = LearningStore(pool: pool)
-        journal = JournalStore(pool: pool)
-        usage = UsageStore(pool: pool)
+        journal = JournalStore(pool: pool, writer: writer)
+        usage = UsageStore(pool: pool, writer: writer)
     }
 }

@@ -67,6 +67,9 @@ struct UsageCommand: ParsableCommand {
             printTable(
                 (report["groups"]?.arrayValue ?? []) + [JSONValue(members: total)],
                 [groupBy, "calls", "failed_calls", "input_tokens", "cached_input_tokens", "output_tokens", "cost_usd"])
+            if report["complete"]?.boolValue == false {
+                Terminal.error("note: the sums may be too low: PostgreSQL has lost model calls from this time range")
+            }
         }
     }
 

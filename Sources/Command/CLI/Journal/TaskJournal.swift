@@ -62,7 +62,9 @@ struct TaskJournal {
         if !showsContent {
             notes.append("values, prompts and log messages are hidden: they need the right to control the task")
         }
-        if !isComplete { notes.append("entries may be missing: PostgreSQL is unavailable or not configured") }
+        if !isComplete {
+            notes.append("entries may be missing: PostgreSQL is unavailable or not configured, or has lost data")
+        }
         return notes
     }
 

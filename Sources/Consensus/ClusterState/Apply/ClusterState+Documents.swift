@@ -111,7 +111,8 @@ extension ClusterState {
     /// A new generation may have lost the record of what was sent, so nothing is sent until an operator resumes.
     mutating func pauseAutomation() {
         guard machineVersion >= Self.documentsSince else { return }
-        var tenant = tables.documents.rows.first?.key.tenantAndName?.tenant
+        let document = tables.documents.rows.first { $0.key.documentName?.collection != DocumentName.writeReport }
+        var tenant = document?.key.tenantAndName?.tenant
         for (key, row) in tables.tasks.rows where tenant == nil && !row.record.status.isTerminal {
             if !spec(of: key).automation.callbackURL.isEmpty { tenant = key.tenant }
         }

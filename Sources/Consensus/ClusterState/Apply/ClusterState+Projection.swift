@@ -33,7 +33,7 @@ extension ClusterState {
         if record.isProjected {
             forgetSupersededSteps(of: key, &record)
             if record.status.isTerminal {
-                if !record.isResumable { removeCheckpoints(of: key, &record) }
+                if !record.isResumable, !supportsRewrites { removeCheckpoints(of: key, &record) }
                 if !hasUnfinishedDescendants(key) {
                     record.evictAt = position.now.adding(milliseconds: settings.evictionGraceMilliseconds).microseconds
                 }

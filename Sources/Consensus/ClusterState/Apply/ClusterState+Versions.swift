@@ -105,6 +105,8 @@ extension ClusterState {
     public static let confirmedRestartSince: UInt32 = 13
     /// A reassigned task also belongs to its new user, and its callback can be accepted.
     public static let assigneesSince: UInt32 = 13
+    /// A finished task keeps its journal until it is evicted, and nodes report their own writes to PostgreSQL.
+    public static let rewritesSince: UInt32 = 13
     /// Versions of workers, deployments and dry replays. A started step keeps its agent's prompt and model.
     public static let workerVersionsSince: UInt32 = 13
 
@@ -113,6 +115,7 @@ extension ClusterState {
     public var keepsJournal: Bool { machineVersion >= Self.journalSince }
     public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
     public var keepsUsage: Bool { machineVersion >= Self.usageSince }
+    public var supportsRewrites: Bool { machineVersion >= Self.rewritesSince }
     public var supportsSuspensions: Bool { machineVersion >= Self.suspensionsSince }
     public var supportsReservations: Bool { machineVersion >= Self.reservationsSince }
     public var supportsModelReplay: Bool { machineVersion >= Self.modelReplaySince }

@@ -18,6 +18,8 @@ public enum DocumentName {
     public static let pause: String = "pause"
     /// The tag of a pause that a restore or a quorum recovery caused.
     public static let restored: String = "restored"
+    /// The collection of the nodes' reports of their writes to PostgreSQL. They are not part of the automation.
+    public static let writeReport: String = "write_report"
 
     static let queuedEventKinds: [EventKind] = [.taskCompleted, .taskFailed, .taskCancelled, .approvalRequired]
 

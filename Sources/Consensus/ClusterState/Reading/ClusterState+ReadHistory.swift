@@ -25,4 +25,20 @@ extension ClusterState {
             ? floor.index > mark.index : (tables.events.first?.value.record.revision ?? 0) > mark.rawValue
         return isForgotten ? Revision(generation: generation, index: floor.index) : nil
     }
+
+    /// The tasks that have changed after a revision, and no longer have the checkpoints of a finished run. Each comes
+    /// with the last attempt of that run. Reads every task.
+    public func forgottenJournals(after revision: Revision) -> [(task: TaskKey, attempt: UInt32)] {
+        var found: [(task: TaskKey, attempt: UInt32)] = []
+        for (key, row) in tables.tasks.rows where row.record.revision > revision.rawValue {
+            let record = row.record
+            guard record.lastSequence > 0 else { continue }
+            if record.status.isTerminal, record.checkpoints == 0, record.notes == 0 {
+                found.append((key, record.attempt))
+            } else if record.runAttempt > 1 {
+                found.append((key, record.runAttempt - 1))
+            }
+        }
+        return found
+    }
 }

@@ -20,6 +20,7 @@ struct Indexes: Sendable {
     private(set) var replays = JobIndex()
     private(set) var bindings = BindingIndex()
     private(set) var waits = WaitIndex()
+    var sources = SourceIndex()
     private(set) var restoring = OrderedSet<TaskKey>()
     private(set) var dependents = OrderedSet<DependentKey>()
     private(set) var assigned = OrderedSet<AssignedKey>()

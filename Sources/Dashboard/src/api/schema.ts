@@ -2111,6 +2111,7 @@ export interface Schemas {
     "total": number;
   };
   "UsageReport": {
+    "complete": boolean;
     "group_by": "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "version" | "minute" | "hour" | "day";
     "groups": Array<Schemas["UsageGroup"]>;
     "totals": Schemas["UsageGroup"];

@@ -30,12 +30,15 @@ extension TaskRun {
             return .reported(StepRunner.failed("the parameters cannot be read: \(error)", after: 0))
         }
         let surroundings: StepRunner.Surroundings
-        do throws(StorageError) {
+        do {
             var earlier: [EarlierResult] = []
             if !spec.dependsOn.isEmpty || !spec.steps[Int(ordinal)].needs.isEmpty {
                 earlier = try await EarlierResults(state: cluster.state, archive: archive).before(ordinal, of: key)
             }
             surroundings = self.surroundings(of: ordinal, in: view, after: earlier)
+        } catch let fault as DependencyFault {
+            return .reported(
+                StepRunner.failed(fault.message, after: 0, retry: fault.isTemporary ? .onceReadable : .never))
         } catch {
             let reason = "cannot read the results of the task's dependencies: \(error)"
             return .reported(StepRunner.failed(reason, after: 0, retry: .onceReadable))

@@ -187,7 +187,10 @@ public final class Projector: Sendable {
         // A deposed leader would write tasks again that its successor has deleted.
         guard watermark <= cluster.state.revision else { throw .ahead(watermark) }
         become(.writing)
-        if watermark < cluster.state.projectedThrough { rewind(to: watermark) }
+        if watermark < cluster.state.projectedThrough {
+            try await reportLostJournals(after: watermark)
+            rewind(to: watermark)
+        }
         var mark: HistoryMark?
         if version >= ClusterState.accessSince { mark = try await projection.historyMark(in: cluster.state) }
         return Cursor(version: version, identity: identity, watermark: watermark, mark: mark, stored: mark)
@@ -274,6 +277,14 @@ public final class Projector: Sendable {
                     $0.generation = generation
                     $0.throughRevision = watermark.rawValue
                 }))
+    }
+
+    private func reportLostJournals(after watermark: Revision) async throws(StorageError) {
+        let count = try await projection.markLostJournals(after: watermark, in: cluster.state)
+        guard count > 0 else { return }
+        state.withLock { $0.losses += 1 }
+        logger.error(
+            "PostgreSQL lost journals that are no longer in the replicated state", metadata: ["tasks": "\(count)"])
     }
 
     /// False after a failure, which must not keep what is new from being written.

@@ -67,7 +67,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
             uniqueKeysWithValues: UsageGrouping.all.map { ($0.name, Schemas.nullable(Schemas.string)) })
         let report = [
             "group_by": Schemas.word(UsageGrouping.all.map(\.name)), "totals": Schemas.reference("UsageGroup"),
-            "groups": Schemas.list(of: Schemas.reference("UsageGroup")),
+            "groups": Schemas.list(of: Schemas.reference("UsageGroup")), "complete": Schemas.boolean,
         ]
         let page = [
             "calls": Schemas.list(of: Schemas.reference("UsageCall")), "next_cursor": Schemas.nullable(Schemas.string),
@@ -81,10 +81,11 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
     }
 
     private func read(_ call: Call) async throws(Problem) -> Answer {
-        let (grouping, total, groups) = try await report(call)
+        let (grouping, total, groups, isComplete) = try await report(call)
         let table = UsageTable.groups(by: grouping)
         return .json { json in
             json.field("group_by", grouping.name)
+            json.field("complete", isComplete)
             json.name("totals")
             UsageTable.totals.write(total, to: &json)
             json.name("groups")
@@ -93,7 +94,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
     }
 
     private func export(_ call: Call) async throws(Problem) -> Answer {
-        let (grouping, _, groups) = try await report(call)
+        let (grouping, _, groups, _) = try await report(call)
         let table = UsageTable.groups(by: grouping)
         return .text(table.csvHeader + table.csv(groups), type: Self.csvType)
     }
@@ -130,12 +131,17 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
         }
     }
 
-    private func report(_ call: Call) async throws(Problem) -> (UsageGrouping, UsageGroup, [UsageGroup]) {
+    private func report(
+        _ call: Call
+    ) async throws(Problem) -> (grouping: UsageGrouping, total: UsageGroup, groups: [UsageGroup], isComplete: Bool) {
         let name = call.query["group_by"] ?? UsageAttribute.user.rawValue
         guard let grouping = UsageGrouping.all.first(where: { $0.name == name }) else {
             throw .badRequest("group_by", "must be one of \(UsageGrouping.all.map(\.name).joined(separator: ", "))")
         }
         let query = try await query(call)
+        let isComplete = try await database.query("usage reports") { (history, _) async throws(StorageError) in
+            try await history.usage.isComplete(query)
+        }
         let found = try await database.query("usage reports") { (history, cluster) async throws(StorageError) in
             try await history.usage.groups(query, by: grouping, limit: Self.mostGroups + 1, of: cluster)
         }
@@ -143,7 +149,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
             throw .badRequest(
                 "group_by", "gives more than \(Self.mostGroups) groups; add a filter or shorten the range")
         }
-        return (grouping, found.total, found.groups)
+        return (grouping, found.total, found.groups, isComplete)
     }
 
     private func calls(

@@ -1,17 +1,40 @@
 import APISupport
 import Orchestration
 
-/// Retention, and PostgreSQL's copy of the users and agents.
+struct DatabaseSettings: SettingGroup {
+    static let all: [Setting] = [
+        Setting(
+            key: "postgres.rewrite_megabytes", kind: .integer(1...65_536), standard: "64",
+            meaning: """
+                Memory for copies of the journal entries, ledger rows and files that this node has recently written. \
+                It writes them again if PostgreSQL loses them in a failover.
+                """)
+    ]
+
+    let rewriteBytes: Int
+
+    init(_ reader: inout SettingReader, files: SettingFiles) {
+        let megabytes: Int = reader.integer("postgres.rewrite_megabytes")
+        rewriteBytes = megabytes << 20
+    }
+}
+
+/// Retention, PostgreSQL's copy of the users and agents, and the repair of the writes that it loses.
 struct DatabaseFeature: NodeFeature {
     let duties: [LeaderDuty]
+    let services: [BackgroundService]
 
-    init(_ settings: NoSettings, on node: NodeParts, api: BaseAPI) {
+    init(_ settings: DatabaseSettings, on node: NodeParts, api: BaseAPI) {
         guard let stores = node.stores else {
             duties = []
+            services = []
             return
         }
         let directory = DirectoryProjector(catalog: node.agents.catalog, tables: stores.directory)
         let housekeeping = Housekeeping(cluster: node.cluster, maintenance: stores.maintenance, registry: node.registry)
-        duties = [directory.duty(on: node.cluster)] + housekeeping.duties
+        let repair = WriteRepair(
+            cluster: node.cluster, writer: stores.writer, registry: node.registry, logger: node.logger)
+        duties = [directory.duty(on: node.cluster)] + housekeeping.duties + repair.duties
+        services = [BackgroundService(from: .beforeListening, repair.publishReports)]
     }
 }

@@ -15,6 +15,7 @@ struct NodeStores {
     let integrations: IntegrationTables
     let directory: DirectoryTables
     let maintenance: Maintenance
+    let writer: DirectWriter
 
     /// Nil for a node without PostgreSQL.
     init?(
@@ -44,12 +45,15 @@ struct NodeStores {
             help: "Times that PostgreSQL was missing tasks or audit records that cannot be rewritten.",
             sampledBy: { [projector] in Double(projector.losses) })
         pools = [reading, writing]
-        history = StoredHistory(pool: reading)
+        writer = DirectWriter(
+            pool: reading, limitBytes: configuration[DatabaseSettings.self].rewriteBytes, tenant: Cluster.defaultTenant,
+            state: { cluster.state })
+        history = StoredHistory(pool: reading, writer: writer)
         audit = AuditQueries(pool: reading)
         integrations = IntegrationTables(pool: reading)
         directory = DirectoryTables(pool: reading)
         maintenance = Maintenance(pool: reading)
-        files = PostgresFiles(pool: reading) { ClusterIdentity(cluster.state) }
+        files = PostgresFiles(pool: reading, writer: writer) { ClusterIdentity(cluster.state) }
             .using(objects) { cluster.state.machineVersion >= ClusterState.objectStoreSince }
     }
 

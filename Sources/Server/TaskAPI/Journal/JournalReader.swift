@@ -12,7 +12,7 @@ package struct JournalReader: Sendable {
         /// The entries that the page's entries name: supplements and messages.
         var attachments: [JournalEntry.Position: JournalEntry] = [:]
         var hasMore = false
-        /// False if PostgreSQL could not be read.
+        /// False if PostgreSQL could not be read, or has lost entries.
         var isComplete = true
     }
 
@@ -70,6 +70,12 @@ package struct JournalReader: Sendable {
         page.isComplete = stored != nil || recorder.store == nil && state.members.count <= 1
         if withContent { await attach(to: &page, from: buffered, of: key, in: state) }
         return page
+    }
+
+    /// Whether PostgreSQL may have lost entries of the task.
+    func mayHaveLostEntries(of task: StoredTask) async -> Bool {
+        guard let store = recorder.store else { return false }
+        return (try? await store.isComplete(task)) != true
     }
 
     /// The model calls of a task, without their content. Those that cannot be read now are left out.

@@ -68,7 +68,9 @@ package struct JournalRoutes: RouteGroup, RequestHandler {
         let current = cluster.state
         return try await Problem.offLoop {
             let derived = task.journalEntries(policy: journal.recorder.policy)
-            let page = try await journal.page(query, of: key, derived: derived, in: current, withContent: showsContent)
+            let mayHaveLostEntries = await journal.mayHaveLostEntries(of: task)
+            var page = try await journal.page(query, of: key, derived: derived, in: current, withContent: showsContent)
+            if mayHaveLostEntries { page.isComplete = false }
             let next = page.nextCursor
             var answer = Answer.json { json in
                 page.write(to: &json, plan: task.plan, showsContent: showsContent)

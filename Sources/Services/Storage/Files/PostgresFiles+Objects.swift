@@ -43,7 +43,8 @@ extension PostgresFiles {
         let offset = String(file.bytes)
         let padding = String(repeating: "0", count: max(0, Self.offsetDigits - offset.count))
         let key = "\(store.settings.prefix)\(file.id)-\(padding)\(offset)"
-        let inserted = try await rows(
+        let inserted = try await writePart(
+            of: file,
             """
             WITH grown AS (UPDATE files SET bytes = bytes + $3, expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id)
             INSERT INTO file_objects (object_key, file_id, start, sha256)

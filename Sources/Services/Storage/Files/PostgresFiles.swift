@@ -3,16 +3,19 @@ public import Postgres
 /// Files in PostgreSQL, one row for each chunk, so that every node can read them. With an object store, the rows
 /// of new chunks name objects instead of holding the bytes.
 public struct PostgresFiles: FileBackend {
-    private static let timeout = Duration.seconds(30)
+    static let timeout = Duration.seconds(30)
     private static let removalTimeout = Duration.seconds(120)
     static let isOpen = "file_id = $1 AND bytes = $2 AND sha256 IS NULL AND expires_at > 'epoch'"
 
     private let pool: PostgresPool
+    let writer: DirectWriter
     private let cluster: @Sendable () -> ClusterIdentity?
     var objectStore: @Sendable () -> ObjectStore? = { nil }
 
-    public init(pool: PostgresPool, cluster: @escaping @Sendable () -> ClusterIdentity?) {
-        (self.pool, self.cluster) = (pool, cluster)
+    public init(pool: PostgresPool, writer: DirectWriter? = nil, cluster: @escaping @Sendable () -> ClusterIdentity?) {
+        self.pool = pool
+        self.writer = writer ?? DirectWriter(pool: pool)
+        self.cluster = cluster
     }
 
     public var reachesAllNodes: Bool { true }
@@ -20,15 +23,16 @@ public struct PostgresFiles: FileBackend {
     public func create(_ file: StoredFile) async throws(StorageError) {
         // The database's owner is checked only after a statement has run, so a read comes before the first write.
         _ = try await rows("SELECT FROM files LIMIT 0", [])
-        _ = try await rows(
-            "INSERT INTO files VALUES ($1, $2, $3, $4, $5, 0, NULL, $6, $7)",
+        _ = try await writePart(
+            of: file, "INSERT INTO files VALUES ($1, $2, $3, $4, $5, 0, NULL, $6, $7)",
             [file.id, file.kind.rawValue, file.tenant, file.owner, file.name].map(PostgresValue.text)
                 + [.time(file.createdAt), .time(file.expiresAt)])
     }
 
     public func append(_ chunk: [UInt8], to file: StoredFile) async throws(StorageError) -> Bool {
         if let store = objectStore(), store.settings.writes { return try await append(chunk, to: file, in: store) }
-        return try await !rows(
+        return try await !writePart(
+            of: file,
             """
             WITH grown AS (
                 UPDATE files SET bytes = bytes + length($3::bytea), expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id
@@ -39,24 +43,23 @@ public struct PostgresFiles: FileBackend {
     }
 
     public func complete(_ file: StoredFile) async throws(StorageError) -> Bool {
-        try await !rows(
+        let statement = PostgresStatement(
             "UPDATE files SET sha256 = $3, expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id",
-            [.text(file.id), .int8(Int64(file.bytes)), .text(file.sha256 ?? ""), .time(file.expiresAt)]
-        ).isEmpty
+            [.text(file.id), .int8(Int64(file.bytes)), .text(file.sha256 ?? ""), .time(file.expiresAt)])
+        return try await !commit(completion(of: file, by: statement)).isEmpty
     }
 
     public func keep(_ id: String, until time: Int64) async throws(StorageError) -> Bool {
-        try await !rows(
+        let statement = PostgresStatement(
             """
             UPDATE files SET expires_at = greatest(expires_at, $2) WHERE file_id = $1 AND sha256 IS NOT NULL
             RETURNING file_id
-            """, [.text(id), .time(time)]
-        ).isEmpty
+            """, [.text(id), .time(time)])
+        return try await !commit(Self.change(statement)).isEmpty
     }
 
     public func discard(_ id: String) async throws(StorageError) {
-        _ = try await rows(
-            "UPDATE files SET sha256 = NULL, bytes = 0, expires_at = 'epoch' WHERE file_id = $1", [.text(id)])
+        _ = try await commit(Self.discarding(id))
     }
 
     /// The projector deletes them with the task.
@@ -69,10 +72,16 @@ public struct PostgresFiles: FileBackend {
     }
 
     public func file(_ id: String) async throws(StorageError) -> StoredFile? {
-        try await rows("SELECT * FROM files WHERE file_id = $1", [.text(id)]).decoded(Self.file).first
+        try await lookUp([id]) { () async throws(StorageError) -> [StoredFile] in
+            try await rows("SELECT * FROM files WHERE file_id = $1", [.text(id)]).decoded(Self.file)
+        }.first
     }
 
     public func filesAndCopies(_ ids: [String]) async throws(StorageError) -> [StoredFile] {
+        try await lookUp(ids) { () async throws(StorageError) -> [StoredFile] in try await storedFilesAndCopies(ids) }
+    }
+
+    private func storedFilesAndCopies(_ ids: [String]) async throws(StorageError) -> [StoredFile] {
         // The ID of a copy continues with a dot, and the slash is the next character. The sorted subquery makes the
         // planner expect a narrow range, so that it uses the primary key.
         try await rows(
@@ -85,6 +94,12 @@ public struct PostgresFiles: FileBackend {
     }
 
     public func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]? {
+        if let chunk = try await storedChunk(at: start, of: id) { return chunk }
+        try await writer.requireSettled(WriteKind.fileParts)
+        return try await storedChunk(at: start, of: id)
+    }
+
+    private func storedChunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]? {
         let stored = try await rows(
             "SELECT data FROM file_chunks WHERE file_id = $1 AND start = $2", [.text(id), .int8(Int64(start))]
         )
@@ -114,7 +129,9 @@ public struct PostgresFiles: FileBackend {
     }
 
     public func expired(at time: Int64, limit: Int) async throws(StorageError) -> [String] {
-        try await rows(
+        // A lost write may have extended a lifetime.
+        try await writer.requireSettled(WriteKind.fileParts + [.fileChanges])
+        return try await rows(
             "SELECT file_id FROM files WHERE expires_at <= $1 ORDER BY expires_at LIMIT $2",
             [.time(time), .int8(Int64(limit))]
         ).decoded { row throws(PostgresError) -> String in try row.decode("file_id") }
@@ -123,8 +140,12 @@ public struct PostgresFiles: FileBackend {
     func rows(
         _ sql: String, _ values: [PostgresValue], timeout: Duration = Self.timeout
     ) async throws(StorageError) -> PostgresRows {
+        try await pool.rows(PostgresStatement(sql, values), of: identity(), operation: "files", timeout: timeout)
+    }
+
+    func identity() throws(StorageError) -> ClusterIdentity {
         guard let cluster = cluster() else { throw .unavailable(reason: "the cluster is bootstrapping") }
-        return try await pool.rows(PostgresStatement(sql, values), of: cluster, operation: "files", timeout: timeout)
+        return cluster
     }
 
     private static func file(_ row: PostgresRow) throws(PostgresError) -> StoredFile {

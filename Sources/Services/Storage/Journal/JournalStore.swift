@@ -1,6 +1,7 @@
 public import ClusterState
 public import Postgres
 public import Secrets
+import Telemetry
 
 /// The tables `task_journal`, `task_streams` and `task_resumes`, outside the task projection.
 public struct JournalStore: Sendable {
@@ -14,10 +15,16 @@ public struct JournalStore: Sendable {
     private static let timeout = Duration.seconds(5)
     static let partsTimeout = Duration.seconds(30)
     private static let expiryBatch = 100
+    /// The clock of the node that records an entry can differ from the leader's, which stamps the task.
+    private static let skewMicroseconds: Int64 = 2_000_000
 
     let pool: PostgresPool
+    private let writer: DirectWriter
 
-    public init(pool: PostgresPool) { self.pool = pool }
+    public init(pool: PostgresPool, writer: DirectWriter? = nil) {
+        self.pool = pool
+        self.writer = writer ?? DirectWriter(pool: pool)
+    }
 
     /// Safe to repeat. Leaves nothing about a task that was deleted.
     public func write(_ entries: [(task: TaskKey, entry: JournalEntry)], in state: ClusterState)
@@ -29,11 +36,23 @@ public struct JournalStore: Sendable {
             PostgresStatement("SELECT"), of: cluster, operation: "journal_write", timeout: Self.timeout)
         let writes = JournalSQL.writing(entries).map(\.statement)
         let statements = DeletionSQL.guarding(writes, about: Array(Set(entries.map(\.task))), in: state)
-        do throws(PostgresError) {
-            _ = try await pool.pipeline(statements, operation: "journal_write", timeout: Self.partsTimeout)
-        } catch {
-            throw StorageError(error)
+        // A prompt's message has no time of its own.
+        let times = entries.filter { $0.entry.kind != .promptMessage }.map {
+            $0.entry.endedAt ?? $0.entry.position.startedAt
         }
+        var write = DirectWrite(.journalEntries, statements, times: times)
+        write.items = entries.count
+        try await writer.commit(write, of: cluster, operation: "journal_write", timeout: Self.partsTimeout)
+    }
+
+    /// False if PostgreSQL has lost the task's end, or lacks entries from the time in which the task was unfinished.
+    public func isComplete(_ task: StoredTask) async throws(StorageError) -> Bool {
+        guard !task.isLostInRecovery else { return false }
+        let from = WallTime(microsecondsSince1970: task.createdAt.microsecondsSince1970 - Self.skewMicroseconds)
+        let until = task.completedAt.map {
+            WallTime(microsecondsSince1970: $0.microsecondsSince1970 + Self.skewMicroseconds)
+        }
+        return try await writer.isComplete(.journalEntries, from: from, until: until)
     }
 
     /// In the journal's order: up to `limit + 1` entries, or those up to the one that fills a page.

@@ -6,10 +6,12 @@ import Telemetry
 public struct NotificationQueries: Sendable {
     private let pool: PostgresPool
     private let limits: StorageLimits
+    private let writer: DirectWriter
 
-    public init(pool: PostgresPool, limits: StorageLimits = StorageLimits()) {
+    public init(pool: PostgresPool, limits: StorageLimits = StorageLimits(), writer: DirectWriter? = nil) {
         self.pool = pool
         self.limits = limits
+        self.writer = writer ?? DirectWriter(pool: pool)
     }
 
     /// A page. The newest come a moment after they have happened.
@@ -50,11 +52,15 @@ public struct NotificationQueries: Sendable {
     public func markRead(
         _ id: NotificationID, by query: NotificationQuery, of cluster: ClusterIdentity
     ) async throws(StorageError) -> Bool {
-        let rows = try await pool.rows(
-            NotificationSQL.mark(id, query, cluster), of: cluster, operation: "notification_mark",
-            timeout: limits.readDeadline)
-        return try rows.decoded { (row) throws(PostgresError) in try row.decode("found", as: Bool.self) }
-            .contains(true)
+        let mark = NotificationSQL.mark(id, query, cluster)
+        let rows = try await pool.rows(mark, of: cluster, operation: "notification_mark", timeout: limits.readDeadline)
+        let found = try rows.decoded { (row) throws(PostgresError) in try row.decode("found", as: Bool.self) }
+        guard found.contains(true) else { return false }
+        // Only the mark of an existing event gets a receipt, because its rewrite waits for that event.
+        var write = DirectWrite(.readMarks, [mark])
+        write.prerequisite = .events(through: id.revision.stored)
+        try await writer.commit(write, of: cluster, operation: "notification_mark", timeout: limits.readDeadline)
+        return true
     }
 }
 

@@ -16,7 +16,7 @@ public struct UsageBatch: Sendable {
 
     private var seriesIDs: [UsageSeries: Int64] = [:]
     private var last: (series: UsageSeries, id: Int64)?
-    private var times: [Int64] = []
+    private(set) var times: [Int64] = []
     private var ids: [Int64] = []
     private var series: [Int64] = []
     private var amounts: [UsageAmounts] = []

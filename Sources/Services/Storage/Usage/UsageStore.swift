@@ -14,21 +14,30 @@ public struct UsageStore: Sendable {
         """)
 
     private let pool: PostgresPool
+    private let writer: DirectWriter
 
-    public init(pool: PostgresPool) { self.pool = pool }
+    public init(pool: PostgresPool, writer: DirectWriter? = nil) {
+        self.pool = pool
+        self.writer = writer ?? DirectWriter(pool: pool)
+    }
 
     /// Safe to repeat with an unchanged batch.
     public func write(_ batch: UsageBatch, of cluster: ClusterIdentity) async throws(StorageError) {
         // The database's owner is checked only after a statement has run, so a read comes before the write.
         _ = try await pool.rows(
             PostgresStatement("SELECT"), of: cluster, operation: "usage_write", timeout: Self.timeout)
-        do throws(PostgresError) {
-            _ = try await pool.pipeline(batch.statements, operation: "usage_write", timeout: Self.timeout)
-        } catch {
-            // An earlier attempt was committed, and its response was lost.
-            if case .uniqueViolation = error { return }
-            throw StorageError(error)
-        }
+        let times = batch.times.map { WallTime(microsecondsSince1970: $0) }
+        var write = DirectWrite(.modelCalls, batch.statements, times: times)
+        write.items = batch.count
+        write.acceptsDuplicate = true
+        try await writer.commit(write, of: cluster, operation: "usage_write", timeout: Self.timeout)
+    }
+
+    /// False if PostgreSQL has lost calls from the query's time range.
+    public func isComplete(_ query: UsageQuery) async throws(StorageError) -> Bool {
+        try await writer.isComplete(
+            .modelCalls, from: WallTime(microsecondsSince1970: query.range.lowerBound),
+            until: WallTime(microsecondsSince1970: query.range.upperBound))
     }
 
     /// The total covers all selected calls once, also those in several groups or beyond the limit.

@@ -26,7 +26,7 @@ enum FaultCatalogue {
         Kill.self, Pause.self, Restart.self, Upgrade.self, CrashAt.self, Deadlock.self, StaggeredCrash.self,
         Partition.self, Ring.self, Flap.self, Impair.self,
         PowerLoss.self, DiskFull.self, SlowSync.self, SyncError.self, DamageLog.self, ClockJump.self,
-        PostgresDown.self, PostgresSlow.self, PostgresReadOnly.self, CollectorDown.self,
+        PostgresDown.self, PostgresFailover.self, PostgresSlow.self, PostgresReadOnly.self, CollectorDown.self,
         ProviderFault.self, TripBreaker.self,
         TransferLeadership.self, ReplaceMember.self, Wipe.self,
         Overload.self, ReconnectStorm.self, SlowConsumers.self, PoisonTask.self,

@@ -21,6 +21,7 @@ enum Invariants {
         for (key, row) in tables.tasks.rows { indexes.taskChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.tombstones.rows { indexes.tombstoneChanged(key, from: nil, to: row.record) }
         for (_, row) in tables.specs.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
+        for (key, row) in tables.specs.rows { indexes.sources.specChanged(key, to: row.record) }
         for (_, row) in tables.steps.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.results.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.uploads.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
@@ -71,6 +72,8 @@ enum Invariants {
         compare("reserving", kept.waits.reserving.elementsEqual(right.waits.reserving))
         compare("key holders", kept.waits.keyHolders.elementsEqual(right.waits.keyHolders))
         compare("suspended steps", kept.waits.suspendedSteps == right.waits.suspendedSteps)
+        compare("readers", kept.sources.readers.elementsEqual(right.sources.readers))
+        compare("baselines", kept.sources.baselines.elementsEqual(right.sources.baselines) { $0 == $1 })
         compare("dependents", kept.dependents.elementsEqual(right.dependents))
         compare("assigned", kept.assigned.elementsEqual(right.assigned))
         compare("permit waits", kept.permitWaits.elementsEqual(right.permitWaits))
@@ -147,8 +150,8 @@ enum Invariants {
             for (place, checkpoint) in state.checkpointRows(of: key, step: nil) {
                 bytes += Int(checkpoint.footprint)
                 let isSettled = state.currentStep(place.step, of: key, record)?.step.status.isSettled == true
-                if state.keepsJournal ? record.isRetained && !record.isResumable : record.status.isTerminal || isSettled
-                {
+                let isWritten = record.isRetained && !record.isResumable && !state.supportsRewrites
+                if state.keepsJournal ? isWritten : record.status.isTerminal || isSettled {
                     problems.append("\(key) keeps a checkpoint of a step that has ended")
                 }
             }

@@ -3,7 +3,7 @@ import { api } from "../../api/client";
 import { type Range, rangeStart, ranges, thirtyDays, type UsageQuery, useUsage } from "../../api/usage";
 import { useResource } from "../../api/useResource";
 import { ActionButton } from "../../components/Dialog";
-import { Loaded } from "../../components/Feedback";
+import { Loaded, Notice } from "../../components/Feedback";
 import { Card, Page, Stat, Stats } from "../../components/Layout";
 import { Pager, Table } from "../../components/Table";
 import { Badge, Time } from "../../components/Values";
@@ -43,6 +43,9 @@ export function Usage(): ReactElement {
             </Link>
           ))}
         </div>
+      )}
+      {usage.data?.complete === false && (
+        <Notice>The sums may be too low, because PostgreSQL has lost model calls from this time range.</Notice>
       )}
       <Stats>
         <Stat label="Model spend" value={dollars(totals?.cost_usd)} />

@@ -1,0 +1,29 @@
+import Postgres
+
+extension StorageSchema {
+    /// Records which of the nodes' direct writes the database has, and which it has lost.
+    static let receipts = PostgresMigration(
+        number: 20, name: "receipts",
+        sql: #"""
+            -- A writer is one run of a node. It numbers its items, and adds their numbers in their transaction.
+            CREATE TABLE write_receipts (
+                writer text COLLATE "C" NOT NULL,
+                kind text COLLATE "C" NOT NULL,
+                numbers int8multirange NOT NULL,
+                PRIMARY KEY (writer, kind)
+            ) WITH (fillfactor = 50);
+
+            -- Items that were committed, are gone, and could not be written again.
+            CREATE TABLE write_losses (
+                writer text COLLATE "C" NOT NULL,
+                kind text COLLATE "C" NOT NULL,
+                first_number bigint NOT NULL,
+                items bigint NOT NULL,
+                -- All of the items are from this period.
+                lost_from timestamptz NOT NULL,
+                lost_until timestamptz NOT NULL,
+                detected_at timestamptz NOT NULL DEFAULT now(),
+                PRIMARY KEY (writer, kind, first_number)
+            );
+            """#)
+}

@@ -1,0 +1,76 @@
+public import ClusterState
+import FoundationEssentials
+import JSON
+import SwiftProtobuf
+import Telemetry
+
+/// What PostgreSQL has acknowledged to one run of a node.
+///
+/// It is a document of the replicated state, so that other nodes notice a loss, also after the writer has stopped.
+public struct WriteReport: Sendable, Equatable {
+    private static let lifetimeMilliseconds: UInt64 = 8 * 86_400_000
+
+    public let writer: String
+    public var node: UInt64 = 0
+    public var boot: UInt64 = 0
+    var histories: [WriteKind: WriteHistory] = [:]
+
+    public var isEmpty: Bool { histories.isEmpty }
+
+    /// The command that stores it, or nil if the state has it already.
+    public func update(in state: ClusterState, tenant: String) -> DocumentsChanged? {
+        let body = Data(encoded)
+        guard state.document(tenant, DocumentName.writeReport, writer)?.record.body != body else { return nil }
+        var change = DocumentChange()
+        change.collection = DocumentName.writeReport
+        change.id = writer
+        change.record.body = body
+        change.lifetimeMilliseconds = Self.lifetimeMilliseconds
+        return .with { $0.changes = [change] }
+    }
+
+    /// This is a stored format.
+    private var encoded: [UInt8] {
+        JSONWriter.document { json in
+            json.object { json in
+                json.field("node", String(node))
+                json.field("boot", String(boot))
+                for kind in WriteKind.allCases {
+                    guard let history = histories[kind] else { continue }
+                    json.name(kind.rawValue)
+                    json.array(of: history.spans) { json, span in json.object { span.write(to: &$0) } }
+                }
+            }
+        }
+    }
+}
+
+extension WriteReport {
+    init?(_ document: StoredDocument) {
+        guard let body = JSONValue.read([UInt8](document.record.body)) else { return nil }
+        self.init(writer: document.id)
+        node = body["node"]?.stringValue.flatMap { UInt64($0) } ?? 0
+        boot = body["boot"]?.stringValue.flatMap { UInt64($0) } ?? 0
+        for kind in WriteKind.allCases {
+            guard let spans = body[kind.rawValue]?.arrayValue else { continue }
+            histories[kind] = WriteHistory(spans: spans.compactMap { WriteSpan($0) })
+        }
+    }
+}
+
+extension WriteSpan {
+    fileprivate init?(_ json: JSONValue) {
+        guard let first = json["first"]?.integerValue, let end = json["end"]?.integerValue, first < end,
+            let from = json["from"]?.integerValue, let until = json["until"]?.integerValue, from <= until
+        else { return nil }
+        let period = WallTime(microsecondsSince1970: from)...WallTime(microsecondsSince1970: until)
+        self.init(numbers: first..<end, period: period)
+    }
+
+    fileprivate func write(to json: inout JSONWriter) {
+        json.field("first", numbers.lowerBound)
+        json.field("end", numbers.upperBound)
+        json.field("from", period.lowerBound.microsecondsSince1970)
+        json.field("until", period.upperBound.microsecondsSince1970)
+    }
+}
