@@ -2,7 +2,8 @@ import RaftSimulation
 
 /// What must never happen, in any drill and on any machine.
 enum Gate: String, CaseIterable, Codable, Sendable {
-    /// An acknowledged task is not found by a strong read, or is missing or unfinished in PostgreSQL.
+    /// An acknowledged task is not found by a strong read, or is missing or unfinished in PostgreSQL; or a row is
+    /// still missing after a failover of PostgreSQL.
     case lostAcknowledgements = "lost_acknowledgements"
     /// One idempotency key made two tasks, or a task has two results or two ends.
     case duplicateEffects = "duplicate_effects"
@@ -35,10 +36,11 @@ enum Gate: String, CaseIterable, Codable, Sendable {
             case .nonLinearizableKeys: evidence.history.keysWithoutOrder().map { "key \($0)" }
             case .hashMismatches: evidence.hashMismatches
             case .eventErrors: evidence.eventErrors
-            case .breakerResets: evidence.journal.filter { $0.gate == self }.map(\.text)
+            case .breakerResets: []
             case .crashes: evidence.logLines.filter { $0.contains(/Fatal error|Precondition failed|Program crashed/) }
             }
-        return found.sorted()
+        let reportedByFaults = evidence.journal.filter { $0.gate == self }.map(\.text)
+        return (found + reportedByFaults).sorted()
     }
 }
 
