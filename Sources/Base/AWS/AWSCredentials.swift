@@ -1,5 +1,6 @@
 import Digests
 public import Egress
+import JSON
 public import Telemetry
 import TextEncoding
 
@@ -19,6 +20,16 @@ public struct AWSCredentials: Sendable, Hashable {
         self.sessionToken = sessionToken
     }
 
+    /// Reads the JSON that `aws configure export-credentials` prints.
+    public init?(json text: Secret) {
+        guard let json = JSONValue.read(Array(text.reveal().utf8)), let id = json["AccessKeyId"]?.stringValue,
+            let key = json["SecretAccessKey"]?.stringValue, !id.isEmpty, !key.isEmpty
+        else { return nil }
+        let token = json["SessionToken"]?.stringValue ?? ""
+        guard [id, key, token].joined().utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) else { return nil }
+        self.init(accessKeyID: id, secretAccessKey: Secret(key), sessionToken: token.isEmpty ? nil : Secret(token))
+    }
+
     /// AWS quotes the session token when it rejects a signature.
     public func masked(in text: String) -> String {
         secretAccessKey.masked(in: sessionToken?.masked(in: text) ?? text)
@@ -33,7 +44,8 @@ public struct AWSCredentials: Sendable, Hashable {
         if let sessionToken { added.append(HTTPHeader("x-amz-security-token", secret: sessionToken)) }
         let endpoint = request.url.endpoint
         let host = endpoint.description.dropFirst("\(endpoint.scheme.rawValue)://".count)
-        let headers = [HTTPHeader("host", String(host))] + added
+        var headers = [HTTPHeader("host", String(host))] + added
+        if let checksum = request.headers["Content-MD5"] { headers.insert(HTTPHeader("content-md5", checksum), at: 0) }
         let names = headers.map(\.name).joined(separator: ";")
         let canonicalRequest = """
             \(request.method.rawValue)

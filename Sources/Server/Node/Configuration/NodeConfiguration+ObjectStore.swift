@@ -15,7 +15,9 @@ extension NodeConfiguration {
         let logger = Logger(label: "doctor") { _ in SwiftLogNoOpLogHandler() }
         let client = EgressClient(
             configuration: egress, policy: egressPolicy, logger: logger, lookup: domainSources.hostLookup)
-        let store = ObjectStore(bucket, settings: settings.store, client: client)
+        var interactive = settings.store
+        interactive.retryWindow = ObjectStoreSettings.shortestRetryWindow
+        let store = ObjectStore(bucket, settings: interactive, client: client)
         try? await store.checkReading()
         await client.shutdown()
         return store.failure?.description

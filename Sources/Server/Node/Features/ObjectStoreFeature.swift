@@ -3,14 +3,18 @@ import ClusterState
 import Logging
 import Orchestration
 import Storage
+import Telemetry
 
 /// Probes the object store on every node, and deletes the objects of deleted files on the leader.
 struct ObjectStoreFeature: NodeFeature {
     private static let interval = Duration.seconds(5)
+    /// Stores charge more for writes, so most probes of a healthy store only read.
+    private static let writeProbeInterval = Duration.seconds(300)
 
     private let store: ObjectStore?
     private let files: PostgresFiles?
     private let cluster: Cluster
+    private let failedDeletions: Counter
     private let logger: Logger
 
     init(_ settings: ObjectStoreSettings, on node: NodeParts, api: BaseAPI) throws(CommandFailure) {
@@ -20,6 +24,9 @@ struct ObjectStoreFeature: NodeFeature {
         store = node.objects
         files = node.stores?.files
         cluster = node.cluster
+        failedDeletions = node.registry.counter(
+            "amas_object_store_failed_deletions_total",
+            help: "Deletions of unused objects that failed on this node, as the leader. They are repeated later.")
         logger = node.logger
     }
 
@@ -28,15 +35,19 @@ struct ObjectStoreFeature: NodeFeature {
         return [
             LeaderDuty(name: "delete unused objects", wakesOn: LeaderDuty.timeOnly, timing: .paced(by: Self.interval)) {
                 _ in
-                let deleted = try await files.deleteUnusedObjects()
-                return .sleep(deleted > 0 ? .milliseconds(1) : Self.interval)
+                let outcome = try await files.deleteUnusedObjects()
+                failedDeletions.increment(by: outcome.failures.count)
+                for (key, reason) in outcome.failures {
+                    logger.warning("cannot delete an object", metadata: ["object": "\(key)", "reason": "\(reason)"])
+                }
+                return .sleep(outcome.hasProgressed ? .milliseconds(1) : Self.interval)
             }
         ]
     }
 
     var services: [BackgroundService] {
         guard let store else { return [] }
-        return [BackgroundService { await monitor(store) }]
+        return [BackgroundService { await monitor(store) }, BackgroundService { await renewCredentials(of: store) }]
     }
 
     /// The component is never down, because tasks without files still run.
@@ -54,10 +65,23 @@ struct ObjectStoreFeature: NodeFeature {
         return [ComponentHealth(name: "object_store", status: .ok, detail: detail)]
     }
 
-    /// Stores charge more for writes, so a probe writes only at the start and after a failure.
+    private func renewCredentials(of store: ObjectStore) async {
+        guard let path = store.settings.credentialsFile else { return }
+        var wasUsable = true
+        while (try? await Task.sleep(for: Self.interval)) != nil {
+            let isUsable = await store.rereadCredentials()
+            if wasUsable, !isUsable {
+                logger.warning(
+                    "files.s3.credentials_file is unreadable or invalid; using the last credentials",
+                    metadata: ["file": "\(path)"])
+            }
+            wasUsable = isUsable
+        }
+    }
+
     private func monitor(_ store: ObjectStore) async {
         var logged: StorageError?
-        try? await store.checkAllOperations()
+        var nextWrite = ContinuousClock.now
         while !Task.isCancelled {
             let failure = store.failure
             if let failure, failure != logged {
@@ -66,7 +90,12 @@ struct ObjectStoreFeature: NodeFeature {
                 logger.info("the object store is available again")
             }
             logged = failure
-            if failure == nil { try? await store.checkReading() } else { try? await store.checkAllOperations() }
+            if failure == nil, ContinuousClock.now < nextWrite {
+                try? await store.checkReading()
+            } else {
+                try? await store.checkAllOperations()
+                nextWrite = .now + Self.writeProbeInterval
+            }
             try? await Task.sleep(for: Self.interval)
         }
     }

@@ -1,3 +1,4 @@
+import AWS
 import Egress
 import Storage
 import TextEncoding
@@ -23,6 +24,10 @@ struct ObjectStoreSettings: SettingGroup {
             key: "files.s3.secret_access_key", kind: .secretText, standard: "",
             meaning: "The secret itself, instead of files.s3.secret_access_key_file."),
         Setting(
+            key: "files.s3.credentials_file", kind: .text, standard: "",
+            meaning: "JSON file with AccessKeyId, SecretAccessKey and optionally SessionToken, instead of a static "
+                + "key. It is reread every five seconds."),
+        Setting(
             key: "files.s3.ca_file", kind: .text, standard: "",
             meaning: "CA certificates (PEM) for the endpoint. Empty: those of the system."),
         Setting(
@@ -31,9 +36,12 @@ struct ObjectStoreSettings: SettingGroup {
                 "Store new files in the bucket. False: store them in PostgreSQL, and still read and delete objects."),
         Setting(
             key: "files.s3.timeout_seconds", kind: .integer(1...120), standard: "20",
-            meaning: "Time limit for one request, which carries up to 1 MiB."),
+            meaning: "Time limit for one attempt of a request, which carries up to 1 MiB."),
     ]
 
+    static let shortestRetryWindow = Duration.seconds(5)
+    /// A store that hangs gets three attempts.
+    private static let timeoutsPerRetryWindow = 2.5
     private static let nameBytes = 255
 
     /// Nil without an object store.
@@ -42,6 +50,8 @@ struct ObjectStoreSettings: SettingGroup {
     private let endpoint: String
     private let bucketName: String
     private let usesPathStyle: Bool
+    private let accessKeyID: String
+    private let credentialsFile: String
     private let inlineSecret: Secret
     private let secretFile: String
     private let authoritiesFile: String
@@ -51,12 +61,15 @@ struct ObjectStoreSettings: SettingGroup {
         bucketName = reader.text("files.s3.bucket")
         let region = reader.text("files.s3.region")
         usesPathStyle = reader.flag("files.s3.path_style")
-        let accessKeyID = reader.text("files.s3.access_key_id").trimmed
+        accessKeyID = reader.text("files.s3.access_key_id").trimmed
+        credentialsFile = reader.text("files.s3.credentials_file")
         inlineSecret = Secret(reader.text("files.s3.secret_access_key").trimmed)
         secretFile = reader.text("files.s3.secret_access_key_file")
         authoritiesFile = reader.text("files.s3.ca_file")
         store.writes = reader.flag("files.s3.write")
         store.timeout = .seconds(reader.integer("files.s3.timeout_seconds"))
+        store.retryWindow = max(Self.shortestRetryWindow, store.timeout * Self.timeoutsPerRetryWindow)
+        store.credentialsFile = credentialsFile.isEmpty ? nil : credentialsFile
         let directories = reader.text("files.s3.prefix").split(separator: "/").map { String($0) }
         store.prefix = directories.map { $0 + "/" }.joined()
         guard !endpoint.isEmpty else {
@@ -67,14 +80,13 @@ struct ObjectStoreSettings: SettingGroup {
             reader.report("files.s3.prefix", "must be a path such as amas/production, of up to \(Self.nameBytes) bytes")
         }
         if !Self.isName(region) { reader.report("files.s3.region", "must be a region such as eu-central-1") }
-        if accessKeyID.isEmpty { reader.report("files.s3.access_key_id", "is required with files.s3.endpoint") }
         if !authoritiesFile.isEmpty, !files.canRead(authoritiesFile) {
             reader.report("files.s3.ca_file", "cannot be read: \(authoritiesFile)")
         }
-        let secret = readSecret(&reader, files: files)
-        guard let url = readURL(&reader) else { return }
+        let credentials = readCredentials(&reader, files: files)
+        guard let url = readURL(&reader), let credentials else { return }
         bucket = S3Bucket(
-            url: url, region: region, accessKeyID: accessKeyID, secretAccessKey: secret,
+            url: url, region: region, credentials: credentials,
             trust: authoritiesFile.isEmpty ? .system : .authorities(file: authoritiesFile))
     }
 
@@ -104,6 +116,22 @@ struct ObjectStoreSettings: SettingGroup {
         return hosted
     }
 
+    private func readCredentials(_ reader: inout SettingReader, files: SettingFiles) -> AWSCredentials? {
+        let fileKey = "files.s3.credentials_file"
+        guard !credentialsFile.isEmpty else {
+            if accessKeyID.isEmpty { reader.report("files.s3.access_key_id", "or \(fileKey) is required") }
+            return AWSCredentials(accessKeyID: accessKeyID, secretAccessKey: readSecret(&reader, files: files))
+        }
+        if !accessKeyID.isEmpty || !inlineSecret.isEmpty || !secretFile.isEmpty {
+            reader.report(fileKey, "conflicts with files.s3.access_key_id and its secret")
+        }
+        let credentials = files.read(credentialsFile).flatMap { AWSCredentials(json: Secret($0)) }
+        if credentials == nil {
+            reader.report(fileKey, "cannot be read as JSON with AccessKeyId and SecretAccessKey: \(credentialsFile)")
+        }
+        return credentials
+    }
+
     private func readSecret(_ reader: inout SettingReader, files: SettingFiles) -> Secret {
         let fileKey = "files.s3.secret_access_key_file"
         guard !secretFile.isEmpty else {
@@ -116,6 +144,6 @@ struct ObjectStoreSettings: SettingGroup {
         return secret
     }
 
-    var secretFiles: [String] { secretFile.isEmpty ? [] : [secretFile] }
+    var secretFiles: [String] { [secretFile, credentialsFile].filter { !$0.isEmpty } }
     var endpoints: [Endpoint] { bucket.map { [$0.url.endpoint] } ?? [] }
 }

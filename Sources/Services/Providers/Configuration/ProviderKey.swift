@@ -1,7 +1,6 @@
 import AWS
 import Digests
 public import Egress
-import JSON
 
 /// One key of a provider, with a number that may be shown, replicated and compared in its place.
 public struct ProviderKey: Sendable, Hashable {
@@ -23,22 +22,11 @@ public struct ProviderKey: Sendable, Hashable {
     /// Returns nil if the text is not a key of the kind that the provider needs.
     init?(parsing secret: Secret, isAWS: Bool, of provider: ProviderID, at baseURL: String) {
         self.init(secret, of: provider, at: baseURL)
-        if isAWS { aws = Self.awsCredentials(in: secret) }
+        if isAWS { aws = AWSCredentials(json: secret) }
         guard isAWS ? aws != nil : Self.fitsHeader(secret.reveal()) else { return nil }
     }
 
     func masked(in text: String) -> String { aws?.masked(in: text) ?? secret.masked(in: text) }
-
-    /// Reads the JSON that `aws configure export-credentials` prints.
-    private static func awsCredentials(in secret: Secret) -> AWSCredentials? {
-        guard let json = JSONValue.read(Array(secret.reveal().utf8)), let id = json["AccessKeyId"]?.stringValue,
-            let key = json["SecretAccessKey"]?.stringValue, fitsHeader(id), fitsHeader(key)
-        else { return nil }
-        let token = json["SessionToken"]?.stringValue ?? ""
-        guard token.isEmpty || fitsHeader(token) else { return nil }
-        return AWSCredentials(
-            accessKeyID: id, secretAccessKey: Secret(key), sessionToken: token.isEmpty ? nil : Secret(token))
-    }
 
     private static func fitsHeader(_ text: String) -> Bool {
         !text.isEmpty && text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f }

@@ -2,9 +2,6 @@ import Postgres
 
 /// Chunks in an object store. Each is one object, whose key and digest are in `file_objects`.
 extension PostgresFiles {
-    private static let deletionBatch = 16
-    /// A write that has timed out may still arrive, and must not follow the deletion of its object.
-    private static let minimumObjectAge = "10 minutes"
     /// Offsets are padded, so that the keys of a file sort in the order of its bytes.
     private static let offsetDigits = 13
 
@@ -14,28 +11,6 @@ extension PostgresFiles {
         var files = self
         files.objectStore = { isActive() ? store : nil }
         return files
-    }
-
-    /// Deletes one batch of the objects of deleted files, and returns their number.
-    public func deleteUnusedObjects() async throws(StorageError) -> Int {
-        guard let store = objectStore() else { return 0 }
-        let keys = try await rows(
-            """
-            SELECT object_key FROM file_objects
-            WHERE file_id IS NULL AND created_at < now() - interval '\(Self.minimumObjectAge)'
-            ORDER BY created_at LIMIT \(Self.deletionBatch)
-            """, []
-        ).decoded { row throws(PostgresError) -> String in try row.decode("object_key") }
-        let deleted = await withTaskGroup(of: String?.self, returning: [String].self) { group in
-            // The store reports a failure in its health, and the row stays for the next pass.
-            for key in keys { group.addTask { (try? await store.delete(key)) == nil ? nil : key } }
-            var deleted: [String] = []
-            for await case let key? in group { deleted.append(key) }
-            return deleted
-        }
-        guard !deleted.isEmpty else { return 0 }
-        _ = try await rows("DELETE FROM file_objects WHERE object_key = ANY ($1)", [.textArray(deleted)])
-        return deleted.count
     }
 
     /// The row comes first, so that a crash leaves no unrecorded object. No reader sees it before the file is complete.
@@ -78,9 +53,6 @@ extension PostgresFiles {
         guard let store = objectStore() else {
             throw .unavailable(reason: "the file is in an object store; set files.s3.endpoint on every node")
         }
-        guard let bytes = try await store.get(object.key), S3Bucket.digest(of: bytes) == object.sha256 else {
-            return nil
-        }
-        return bytes
+        return try await store.get(object.key, sha256: object.sha256)
     }
 }
