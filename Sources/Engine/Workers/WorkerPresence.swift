@@ -12,9 +12,10 @@ package final class WorkerPresence: Sendable {
         package var queues: [String]
         /// Nil if it takes the steps of all agents, or has too many to report.
         var agents: [String]?
-        /// These two are optional, because nodes of earlier releases do not report them.
+        /// These three are optional, because nodes of earlier releases do not report them.
         package var version: String?
         var supportsDryReplay: Bool?
+        var isProtocolTwo: Bool?
 
         package init(_ claim: JobsClaimed, tenant: String) {
             self.tenant = tenant
@@ -23,13 +24,43 @@ package final class WorkerPresence: Sendable {
             agents = (1...WorkerPresence.agentsPerWorker).contains(claim.agents.count) ? claim.agents : nil
             version = claim.version.isEmpty ? nil : claim.version
             supportsDryReplay = claim.supportsDryReplay ? true : nil
+            isProtocolTwo = claim.isProtocolTwo
         }
+
+        /// A lease does not name the worker's other agents and queues.
+        fileprivate init(holding job: JobView) {
+            let lease = job.record.lease
+            tenant = job.task.key.tenant
+            name = lease.worker
+            queues = [job.record.queue]
+            version = lease.version.isEmpty ? nil : lease.version
+            isProtocolTwo = lease.isProtocolTwo
+        }
+
+        fileprivate var identity: Identity { Identity(tenant: tenant, name: name, version: version) }
+
+        /// The worker is assumed to support what it has not reported.
+        fileprivate var filter: JobFilter {
+            var claim = JobsClaimed()
+            claim.agents = agents ?? []
+            claim.version = version ?? ""
+            claim.isProtocolTwo = isProtocolTwo ?? true
+            return JobFilter(claim)
+        }
+    }
+
+    fileprivate struct Identity: Hashable {
+        let tenant: String
+        let name: String
+        let version: String?
     }
 
     private struct State {
         /// The open claims of each worker on this node, or 0 if it has made one since the last report.
         var claims: [Worker: Int] = [:]
         var seen: [Worker: ContinuousClock.Instant] = [:]
+        /// Workers that have stopped asking but hold a lease, as those without a free slot do.
+        var busy: Set<Worker> = []
     }
 
     private static let interval: Duration = .seconds(1)
@@ -54,6 +85,25 @@ package final class WorkerPresence: Sendable {
     package func claimEnds(_ worker: Worker) { state.withLock { $0.claims[worker, default: 0] -= 1 } }
 
     package func workers(tenant: String) -> [Worker] { state.withLock { $0.seen.keys.filter { $0.tenant == tenant } } }
+
+    /// The jobs that each idle or busy worker can run, by queue.
+    package func filters(tenant: String, in clusterState: ClusterState) -> [String: [JobFilter]] {
+        let known = state.withLock { $0.busy.union($0.seen.keys) }
+        var filters: [String: [JobFilter]] = [:]
+        var covered: [Identity: Set<String>] = [:]
+        for worker in known { covered[worker.identity, default: []].formUnion(worker.queues) }
+        let unknown = Self.leaseHolders(in: clusterState).filter {
+            covered[$0.identity]?.isSuperset(of: $0.queues) != true
+        }
+        for worker in known.union(unknown) where worker.tenant == tenant {
+            for queue in worker.queues { filters[queue, default: []].append(worker.filter) }
+        }
+        return filters
+    }
+
+    private static func leaseHolders(in state: ClusterState) -> Set<Worker> {
+        Set(state.leasedJobs.map { Worker(holding: $0) })
+    }
 
     /// - Parameter version: empty for any.
     package func serves(
@@ -98,14 +148,30 @@ package final class WorkerPresence: Sendable {
             }
         }
         while (try? await Task.sleep(for: Self.interval)) != nil {
+            forgetSilentWorkers()
             let present = state.withLock { state in
                 defer { state.claims = state.claims.filter { $0.value > 0 } }
-                state.seen = state.seen.filter { .now - $0.value < Self.lifetime }
                 return Array(state.claims.keys)
             }
             for start in stride(from: 0, to: present.count, by: Self.workersPerReport) {
                 report(Array(present[start...].prefix(Self.workersPerReport)))
             }
+        }
+    }
+
+    private func forgetSilentWorkers() {
+        let hasSilentWorkers = state.withLock { state in
+            for (worker, time) in state.seen where ContinuousClock.now - time >= Self.lifetime {
+                state.seen[worker] = nil
+                if state.busy.count < Self.limit { state.busy.insert(worker) }
+            }
+            return !state.busy.isEmpty
+        }
+        guard hasSilentWorkers else { return }
+        let holders = Set(Self.leaseHolders(in: cluster.state).map(\.identity))
+        state.withLock { state in
+            let silentHolders = holders.subtracting(state.seen.keys.map(\.identity))
+            state.busy = state.busy.filter { silentHolders.contains($0.identity) }
         }
     }
 

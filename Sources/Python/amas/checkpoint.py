@@ -60,6 +60,8 @@ class Checkpoint:
 
     Without a key, a call does not get what another version has stored for other arguments, because that may have been
     another call. `may_change` says that it is the same one. Unlike a key, it can be added while tasks wait.
+
+    With `tool`, the task's trace has a span `execute_tool TOOL` for the call. It plays no part in a replay.
     """
 
     name: str
@@ -67,6 +69,7 @@ class Checkpoint:
     returns: object = None
     key: Key | None = None
     may_change: bool = False
+    tool: str | None = None
 
     def _label(self) -> str:
         return self.name if self.key is None else f"{self.name}[{label_of(self.key, 'the key of a checkpoint')}]"

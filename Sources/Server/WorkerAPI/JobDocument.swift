@@ -37,7 +37,7 @@ struct JobDocument {
             record.deadlineAt == 0
             ? nil : tasks.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
         instructions = state.instructions(ofStep: job.record.step, of: job.task)
-        features = state.supportsWorkerVersions ? ["divergence"] : []
+        features = state.supportsWorkerVersions ? ["divergence", "tool_spans"] : []
         budgetLeft = state.remainingBudget(of: key)?.left
         let hasNotes =
             record.stream.parts > 0 && !state.streamNotes(ofStep: job.record.step, of: key, in: 0..<1).isEmpty
@@ -126,7 +126,7 @@ struct JobDocument {
                 json.field("model", instructions?.model.isEmpty == false ? instructions?.model : ModelChoice.automatic)
                 json.field("deadline", deadline?.rfc3339)
                 json.field("budget_left_usd", decimal: budgetLeft, digits: 6)
-                json.field("traceparent", Telemetry.TraceContext(spec.trace)?.traceparent)
+                json.field("traceparent", job.trace?.traceparent)
                 json.field("parameters", members: parameters)
                 json.field("inputs", members: inputs.map { ($0.name, $0.json) })
                 json.field(

@@ -20,6 +20,7 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
         self.context = context
         self.presence = presence
         register(in: context.registry)
+        registerBacklog(in: context.registry)
     }
 
     package var schemas: [NamedSchema] { Schemas.queues }
@@ -72,6 +73,38 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
             })
     }
 
+    private func registerBacklog(in registry: MetricsRegistry) {
+        let tenant = Cluster.defaultTenant
+        registry.gauges(
+            "amas_queue_oldest_step_age_seconds",
+            help: "Time that the oldest waiting step of each queue has waited for a worker; 0 if none waits.",
+            unit: .seconds, labels: ["queue"], maximumSeries: 500,
+            sampledBy: {
+                let state = cluster.state
+                return state.workerQueues(tenant: tenant).map { queue in
+                    MetricSample([queue], Double(oldestWaitSeconds(of: queue, tenant: tenant, in: state) ?? 0))
+                }
+            })
+        registry.gauges(
+            "amas_queue_unclaimable_steps",
+            help: "Waiting steps of each queue whose agent, version or protocol no connected worker has.",
+            labels: ["queue"], maximumSeries: 500,
+            sampledBy: {
+                let state = cluster.state
+                let filters = presence.filters(tenant: tenant, in: state)
+                return state.workerQueues(tenant: tenant).map { queue in
+                    let counts = state.unclaimableJobs(tenant: tenant, queue: queue, workers: filters[queue] ?? [])
+                    return MetricSample([queue], Double(counts.values.reduce(0, +)))
+                }
+            })
+    }
+
+    private func oldestWaitSeconds(of queue: String, tenant: String, in state: ClusterState) -> Int? {
+        guard let since = state.oldestJobWall(tenant: tenant, queue: queue) else { return nil }
+        let now = UInt64(clamping: clock().microsecondsSince1970)
+        return Int((now - min(now, since)) / 1_000_000)
+    }
+
     private func workers(of tenant: String, in state: ClusterState) -> [LiveWorker] {
         LiveWorker.all(of: tenant, in: state, presence)
     }
@@ -103,12 +136,14 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
     private func listQueues(_ call: Call) async throws(Problem) -> Answer {
         let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
         let workers = workers(of: call.tenant, in: state)
+        let filters = presence.filters(tenant: call.tenant, in: state)
         let agents = state.agents(tenant: call.tenant).filter { $0.record.isUsable(in: call.caller.scope) }
         let names = Set(state.workerQueues(tenant: call.tenant) + workers.flatMap(\.queues)).filter(
             QueueAccess(call.caller, in: state).shows
         ).sorted()
         return request.page(of: names, id: \.self).answer("queues", from: state, to: call) { json, queue in
             let counts = state.jobCounts(tenant: call.tenant, queue: queue)
+            let unclaimable = state.unclaimableJobs(tenant: call.tenant, queue: queue, workers: filters[queue] ?? [])
             json.object { json in
                 json.field("name", queue)
                 json.field("agents", strings: agents.filter { $0.record.spec.queue == queue }.map(\.id))
@@ -122,6 +157,9 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
                 json.canary(of: deployment)
                 let next = state.firstJob(tenant: call.tenant, queue: queue)
                 json.field("next_waiting_since", next.map { WallTime(unsigned: $0.record.offeredWall).rfc3339 })
+                json.field("oldest_waiting_seconds", oldestWaitSeconds(of: queue, tenant: call.tenant, in: state))
+                json.field("unclaimable", unclaimable.values.reduce(0, +))
+                json.field("unclaimable_agents", strings: agents.map(\.id).filter { unclaimable[$0] != nil })
             }
         }
     }

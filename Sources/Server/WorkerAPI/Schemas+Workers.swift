@@ -39,7 +39,8 @@ extension Schemas {
             record([
                 "name": string, "agents": list(of: string), "waiting": integer, "delayed": integer, "running": integer,
                 "workers": integer, "max_per_minute": integer, "next_waiting_since": nullable(time),
-                "current_version": nullable(string), "canary": canary,
+                "current_version": nullable(string), "canary": canary, "oldest_waiting_seconds": nullable(integer),
+                "unclaimable": integer, "unclaimable_agents": list(of: string),
             ])
         ),
         (
@@ -81,7 +82,7 @@ extension Schemas {
         [
             "lease": lease, "name": checkpointName, "value": anything, "error": ["type": "object"],
             "pending": ["const": true], "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
-            "ended": leaseSeconds,
+            "ended": leaseSeconds, "tool": checkpointName,
         ], required: ["lease", "name"], isClosed: true,
         others: ["oneOf": [["required": ["value"]], ["required": ["error"]], ["required": ["pending"]]]])
 

@@ -23,7 +23,7 @@ extension WorkRoutes {
     func checkpoint(_ call: Call) async throws(Problem) -> Answer { try await checkpoint(call, isBatched: false) }
 
     func checkpoint(_ call: Call, isBatched: Bool) async throws(Problem) -> Answer {
-        let known = ["lease", "name", "value", "error", "pending", "call", "started", "ended"]
+        let known = ["lease", "name", "value", "error", "pending", "call", "started", "ended", "tool"]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value", "error"])
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
@@ -31,6 +31,7 @@ extension WorkRoutes {
         command.name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
         var details = Self.details(of: body, &fields)
         let times = (started: fields.secondsOfLease("started"), ended: fields.secondsOfLease("ended"))
+        let tool = fields.text("tool", 1...Limits.version1.checkpointNameBytes)
         try fields.check()
         let step = try await lease(text, call)
         let job = step.job
@@ -51,9 +52,14 @@ extension WorkRoutes {
         details.startedWall = times.started.map(job.wall) ?? 0
         details.endedWall = times.ended.map(job.wall) ?? 0
         command.details = details
+        // A repeated request finds the name filled.
+        let endsTool =
+            tool != nil && details.contentCode != .pending
+            && (step.checkpoint(named: command.name)?.details.contentCode ?? .pending) == .pending
         let isStored = try await Problem.reporting {
             try await step.store(Array(content), as: command, counting: checkpoints)
         }
+        if let tool, endsTool, isStored { job.recordSpan(ofTool: tool, details) }
         return .json { json in
             json.field("name", command.name)
             json.field("value", raw: nil)

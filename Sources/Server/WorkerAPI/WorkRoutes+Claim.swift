@@ -52,10 +52,10 @@ extension WorkRoutes {
             try await newest().require(version: ClusterState.workerVersionsSince, for: "a claim with a version")
         }
         for queue in command.queues { try require(queue, call.caller) }
-        _ = try QueueAccess(call.caller, in: cluster.state).restricting(command)
+        let permitted = try QueueAccess(call.caller, in: cluster.state).restricting(command)
         let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
         command.queues.forEach(divergences.prepare)
-        let worker = WorkerPresence.Worker(command, tenant: call.tenant)
+        let worker = WorkerPresence.Worker(permitted, tenant: call.tenant)
         workers.presence.claimBegins(worker)
         defer { workers.presence.claimEnds(worker) }
         repeat {

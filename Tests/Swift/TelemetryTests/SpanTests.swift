@@ -48,6 +48,15 @@ struct SpanTests {
         }
     }
 
+    @Test("routine requests leave new traces for the others")
+    func routineRequests() {
+        var random = SystemRandomNumberGenerator()
+        let trace = TraceContext.root(sampled: false, using: &random)
+        let tracer = NodeTracer(spans: tracer.spans, tracesPerSecond: 1)
+        for _ in 0..<5 { _ = tracer.startRequest("POST /", trace: trace, caller: nil, since: .zero, isRoutine: true) }
+        #expect(tracer.startRequest("POST /", trace: trace, caller: nil, since: .zero) != nil)
+    }
+
     @Test("a caller's decision is kept, whatever the limit", arguments: [true, false])
     func caller(isSampled: Bool) {
         var random = SystemRandomNumberGenerator()

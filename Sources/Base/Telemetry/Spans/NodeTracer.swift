@@ -32,21 +32,27 @@ public final class NodeTracer: Tracer {
     /// - Parameters:
     ///   - trace: the request's own ids, from ``TraceContext/continuing(traceparent:tracestate:sampled:using:)``.
     ///   - caller: its parent, whose decision about sampling is kept.
+    ///   - isRoutine: such requests get at most half of the new traces, so that they cannot crowd out the others.
     public func startRequest(
-        _ name: @autoclosure () -> String, trace: TraceContext, caller: TraceContext?, since elapsed: Duration
+        _ name: @autoclosure () -> String, trace: TraceContext, caller: TraceContext?, since elapsed: Duration,
+        isRoutine: Bool = false
     ) -> NodeSpan? {
-        guard caller?.isSampled ?? samples(at: DefaultTracerClock.now.nanosecondsSinceEpoch) else { return nil }
+        let now = DefaultTracerClock.now.nanosecondsSinceEpoch
+        guard caller?.isSampled ?? samples(at: now, isRoutine: isRoutine) else { return nil }
         let start = SpanTime.ago(elapsed).nanosecondsSinceEpoch
         let trace = trace.sampled(true)
         let record = SpanRecord(trace: trace, parent: caller?.spanID, name: name(), kind: .server, start: start)
         return NodeSpan(record, context: trace.instrumentationContext, buffer: spans)
     }
 
-    private func samples(at nanoseconds: UInt64) -> Bool {
+    private func samples(at nanoseconds: UInt64, isRoutine: Bool = false) -> Bool {
+        let limit = isRoutine ? tracesPerSecond / 2 : tracesPerSecond
         let second = nanoseconds / 1_000_000_000
         return sampled.withLock { sampled in
-            sampled = (second, sampled.second == second ? sampled.count + 1 : 1)
-            return sampled.count <= tracesPerSecond
+            if sampled.second != second { sampled = (second, 0) }
+            guard sampled.count < limit else { return false }
+            sampled.count += 1
+            return true
         }
     }
 

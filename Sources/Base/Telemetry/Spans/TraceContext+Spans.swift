@@ -20,6 +20,14 @@ extension TraceContext {
         return span
     }
 
+    /// Begins the span that this context names, for work whose children have used its ID before it is recorded.
+    public func startOwnSpan(_ name: String, under parent: SpanID, at start: SpanTime) -> (any Tracing.Span)? {
+        guard isSampled, let tracer = InstrumentationSystem.tracer as? NodeTracer else { return nil }
+        let record = SpanRecord(
+            trace: self, parent: parent, name: name, kind: .internal, start: start.nanosecondsSinceEpoch)
+        return NodeSpan(record, context: instrumentationContext, buffer: tracer.spans)
+    }
+
     var instrumentationContext: InstrumentationContext {
         var context = InstrumentationContext.topLevel
         context.ids.trace = self

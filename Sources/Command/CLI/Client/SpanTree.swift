@@ -16,7 +16,7 @@ struct SpanTree {
     private static let shownAttributes = [
         ("http.response.status_code", ""), ("amas.command", ""), ("amas.raft.index", "index "),
         ("amas.task.attempt", "attempt "), ("gen_ai.provider.name", ""), ("db.system.name", ""),
-        ("error.type", "ERROR "),
+        ("amas.attempt", "attempt "), ("amas.worker", "worker "), ("amas.outcome", ""), ("error.type", "ERROR "),
     ]
 
     /// - Parameter resources: `resourceSpans` of OTLP/JSON. A span that comes twice counts once.

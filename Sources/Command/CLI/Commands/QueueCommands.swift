@@ -25,6 +25,7 @@ struct QueuesCommand: AsyncParsableCommand {
             "queues",
             columns: [
                 "name", "agents", "waiting", "delayed", "running", "workers", "max_per_minute", "current_version",
+                "oldest_waiting_seconds", "unclaimable",
             ])
     }
 }

@@ -24,6 +24,16 @@ struct JobIndex: Sendable {
         }
     }
 
+    /// A time at which jobs of a queue started to wait.
+    struct Arrival: Comparable, Sendable {
+        var queue: BytesKey
+        var wall: UInt64
+
+        static func < (left: Arrival, right: Arrival) -> Bool { (left.queue, left.wall) < (right.queue, right.wall) }
+    }
+
+    /// The number of waiting jobs by arrival. With priorities, the oldest job need not be the first in `waiting`.
+    private(set) var arrivals = OrderedMap<Arrival, Int>()
     private(set) var waiting = OrderedSet<Place>()
     private var turns = OrderedSet<Turn>()
     private(set) var waitingCounts = OrderedMap<JobClass, Int>()
@@ -54,6 +64,7 @@ struct JobIndex: Sendable {
             let turn = Turn(user: UserKey(job.user), place: place)
             if sign > 0 { turns.insert(turn) } else { turns.remove(turn) }
             waitingCounts.add(sign, to: jobClass)
+            arrivals.add(sign, to: Arrival(queue: jobClass.queue, wall: job.offeredWall))
         }
         if count == QueueCounts() {
             counts.removeValue(forKey: jobClass.queue)
@@ -117,7 +128,7 @@ extension JobRecord {
 
     /// Compares the fields that `JobIndex` reads. A checkpoint changes none of them.
     fileprivate func isIndexed(like other: JobRecord) -> Bool {
-        step == other.step && dueAt == other.dueAt && resumeAt == other.resumeAt
+        step == other.step && dueAt == other.dueAt && resumeAt == other.resumeAt && offeredWall == other.offeredWall
             && needsProtocolTwo == other.needsProtocolTwo && leaseID == other.leaseID && Bytes.equal(queue, other.queue)
             && Bytes.equal(agent, other.agent) && Bytes.equal(user, other.user)
             && kindCode == other.kindCode && Bytes.equal(version, other.version)

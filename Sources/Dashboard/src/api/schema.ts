@@ -1403,7 +1403,10 @@ export interface Schemas {
     "max_per_minute": number;
     "name": string;
     "next_waiting_since": string | null;
+    "oldest_waiting_seconds": number | null;
     "running": number;
+    "unclaimable": number;
+    "unclaimable_agents": Array<string>;
     "waiting": number;
     "workers": number;
   };

@@ -7,7 +7,7 @@ import { Loaded, Notice } from "../components/Feedback";
 import { Card, Page } from "../components/Layout";
 import { Table } from "../components/Table";
 import { Badge, CodeBlock, Time } from "../components/Values";
-import { count, none, plural } from "../format";
+import { count, duration, none, plural } from "../format";
 import { Link, taskPath } from "../router";
 import { agentPath } from "./Agents";
 import { Versions } from "./versions/Versions";
@@ -50,6 +50,15 @@ export function Workers(): ReactElement {
                 will wait until one starts.
               </Notice>
             ))}
+            {queues.filter(lacksSuitableWorker).map((queue) => (
+              <Notice key={queue.name}>
+                <strong>
+                  No worker of {queue.name} can take {plural(queue.unclaimable, "step")}.
+                </strong>{" "}
+                Start one that has their agent, version and protocol.
+                {queue.unclaimable_agents.length > 0 && ` Agents: ${queue.unclaimable_agents.join(", ")}.`}
+              </Notice>
+            ))}
             <Card title="Queues" note="Delayed steps have failed and wait for their next attempt.">
               <QueueTable queues={queues} />
             </Card>
@@ -69,6 +78,10 @@ export function Workers(): ReactElement {
 
 function isStalled(queue: Queue): boolean {
   return queue.workers === 0 && queue.waiting + queue.delayed > 0;
+}
+
+function lacksSuitableWorker(queue: Queue): boolean {
+  return queue.workers > 0 && queue.unclaimable > 0;
 }
 
 function QueueTable({ queues }: { queues: Queue[] }): ReactElement {
@@ -106,7 +119,7 @@ function QueueTable({ queues }: { queues: Queue[] }): ReactElement {
           kind: "number",
           cell: (queue) => (queue.max_per_minute ? count(queue.max_per_minute) : "none"),
         },
-        { header: "Next step queued", kind: "number", cell: (queue) => <Time value={queue.next_waiting_since} /> },
+        { header: "Longest wait", kind: "number", cell: (queue) => duration(queue.oldest_waiting_seconds) },
       ]}
     />
   );

@@ -39,10 +39,10 @@ struct StepTelemetry: Sendable {
     }
 
     /// - Parameter run: gives nil if it was cancelled.
-    func observe(_ agent: String, _ run: () async -> StepReport?) async -> StepReport? {
+    func observe(_ agent: String, of task: TaskKey, _ run: () async -> StepReport?) async -> StepReport? {
         let start = ContinuousClock.now
         let span = Telemetry.TraceContext.current?.startSpan(
-            "invoke_agent \(agent)", ["gen_ai.operation.name": "invoke_agent", "gen_ai.agent.id": .string(agent)])
+            "invoke_agent \(agent)", SpanAttributes(operation: "invoke_agent", agent: agent, task: task))
         let report = await LogContext.with(trace: span?.traceContext, operation: run)
         let trouble = report == nil ? "cancelled" : report?.outcome == .completed ? nil : "failed"
         span?.end(errorType: trouble)

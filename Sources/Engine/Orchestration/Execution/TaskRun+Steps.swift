@@ -46,7 +46,9 @@ extension TaskRun {
         expenses.begin(ordinal)
         defer { expenses.end(ordinal) }
         let step = spec.steps[Int(ordinal)]
-        let report = await counters.steps.observe(step.agent) { await runner.run(step, of: spec, in: surroundings) }
+        let report = await counters.steps.observe(step.agent, of: key) {
+            await runner.run(step, of: spec, in: surroundings)
+        }
         await surroundings.stream?.finish()
         if let report { return .reported(report) }
         // A tool may give up by itself. Without a report nobody would run the task any more, and it would never end.

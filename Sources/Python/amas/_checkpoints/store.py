@@ -15,9 +15,11 @@ from .._replay.tree import Call, tick
 from .._transport.lease import DOWNLOAD_SECONDS, check_size
 from .._values import conversion, exceptions
 from .._values.annotations import return_annotation
-from .._values.encoding import encode
+from .._values.encoding import clean, encode
 from ..errors import Cancelled, Error, NonRetryableError
 from .attempt import Attempt
+
+TOOL_NAME_BYTES: int = 256
 
 
 @dataclass(frozen=True)
@@ -227,6 +229,8 @@ class Store:
         fields = {"name": call.name, "call": identity.to_text(), "started": call.started_seconds, **content}
         if "pending" not in content:
             fields["ended"] = lease.elapsed()
+            if call.options.tool and lease.reports_tools:
+                fields["tool"] = clean(call.options.tool, TOOL_NAME_BYTES)
             call.recording = None
             for topic, attached in call.attachments:
                 self._attach(topic, attached)

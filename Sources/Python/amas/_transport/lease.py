@@ -31,6 +31,7 @@ class Lease:
         self.is_dry: bool = bool(job.get("dry_replay"))
         # False in a cluster that would reject the fields for a divergence.
         self.reports_divergence: bool = "divergence" in job.get("features", ())
+        self.reports_tools: bool = "tool_spans" in job.get("features", ())
         self.pid: int = os.getpid()
         # Guards the state of the attempt. A finalizer that logs may run while its thread holds the lock.
         self.lock: threading.RLock = threading.RLock()

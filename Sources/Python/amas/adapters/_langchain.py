@@ -122,8 +122,8 @@ def _recording_tool() -> Iterator[dict[str, Any]]:
 
 def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:
     if call_id:
-        return Unit(f"{label(tool.name)} {digest(tool.name, call_id)}", execute)
-    return Unit(label(tool.name), execute, arguments)
+        return Unit(f"{label(tool.name)} {digest(tool.name, call_id)}", execute, tool=tool.name)
+    return Unit(label(tool.name), execute, arguments, tool=tool.name)
 
 
 def _tool_result(unit: Unit, outcome: dict[str, Any]) -> Any:

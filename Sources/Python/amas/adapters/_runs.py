@@ -85,12 +85,17 @@ class Unit(Opaque):
     """One checkpoint for a function of a framework. Only its name and `identity` recognise it in a replay."""
 
     def __init__(
-        self, name: str, function: Callable[[], Any], *identity: object, retry: RetryPolicy | None = None
+        self,
+        name: str,
+        function: Callable[[], Any],
+        *identity: object,
+        retry: RetryPolicy | None = None,
+        tool: str | None = None,
     ) -> None:
         self.has_run: bool = False
         # True if a replay calls the user's callbacks with the stored output.
         self.repeats_callbacks: bool = False
-        self._options: Checkpoint = FrameworkCheckpoint(name, retry, may_change=not identity)
+        self._options: Checkpoint = FrameworkCheckpoint(name, retry, may_change=not identity, tool=tool)
         self._function: Callable[[], Any] = function
         self._identity: tuple[object, ...] = identity
         self._value: object = None

@@ -14,7 +14,13 @@ AddUsage = Callable[[Any, Any], object]
 
 
 async def tool_step(
-    run: Run, title: str, function: Callable[[], Awaitable[dict[str, object]]], state: Any, usage: object, add: AddUsage
+    run: Run,
+    tool: str,
+    title: str,
+    function: Callable[[], Awaitable[dict[str, object]]],
+    state: Any,
+    usage: object,
+    add: AddUsage,
 ) -> Any:
     """Returns the checkpoint's value, which has the members that `function` returns.
 
@@ -39,7 +45,7 @@ async def tool_step(
     async with run.part_async(title) as name:
         for increase in await items_before_failure_async(name):
             add(usage, increase)
-        unit = Unit(name, call)
+        unit = Unit(name, call, tool=tool)
         outcome = await unit.run_async()
     if not unit.has_run and "changed" in outcome:
         _apply(state, outcome["changed"], outcome["removed"])

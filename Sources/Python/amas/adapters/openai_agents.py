@@ -268,7 +268,7 @@ async def _invoke_tool(
 
     run = _running.get()
     title = run.tool_title(function_tool.name, context.tool_call_id, arguments)
-    outcome = await tool_step(run, title, invoke, context.context, context.usage, agents.Usage.add)
+    outcome = await tool_step(run, function_tool.name, title, invoke, context.context, context.usage, agents.Usage.add)
     result = outcome["result"]
     if "text" in outcome:
         run.texts[id(result.output)] = result.output, outcome["text"]
@@ -321,7 +321,7 @@ def _durable_handoff(run: _AgentRun, handoff: Any) -> Any:
             return {"result": None}
 
         title = run.tool_title(handoff.tool_name, "", arguments)
-        await tool_step(run, title, notify, context.context, context.usage, agents.Usage.add)
+        await tool_step(run, handoff.tool_name, title, notify, context.context, context.usage, agents.Usage.add)
         return target
 
     durable = copy.copy(handoff)

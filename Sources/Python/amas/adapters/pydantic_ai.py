@@ -170,18 +170,18 @@ class _Backend(JournalCallableOperationBackend[Any]):
         if ctx is None:
             return await run.step(title, body)
         if isinstance(operation_id, ToolsetCallToolId):
-            title = _tool_title(cache_key[0], ctx.run_step, ctx.tool_call_id)
-            return await _call_tool(run, title, body, ctx)
+            return await _call_tool(run, cache_key[0], body, ctx)
         if isinstance(operation_id, ModelRequestId):
             title = "turn"
         return await run.step(f"{title} {digest(ctx.tool_call_id) if ctx.tool_call_id else ctx.run_step}", body)
 
 
-async def _call_tool(run: Run, title: str, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
+async def _call_tool(run: Run, tool: str, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
     async def call() -> dict[str, object]:
         return {"result": await body()}
 
-    return (await tool_step(run, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
+    title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
+    return (await tool_step(run, tool, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
 
 
 def _run_of(durability: Durability) -> Run | None:

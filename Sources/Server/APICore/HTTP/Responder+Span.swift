@@ -1,4 +1,7 @@
+import Access
+import ClusterState
 import HTTPTypes
+import Orchestration
 import Telemetry
 import Tracing
 
@@ -10,11 +13,30 @@ extension Responder {
             call.trace = call.trace.sampled(false)
             return
         }
-        let caller = call.header(.traceparent).flatMap { TraceContext(traceparent: $0) }
+        let header = call.header(.traceparent).flatMap { Telemetry.TraceContext(traceparent: $0) }
+        let caller = header?.traceID == call.trace.traceID ? header : nil
+        let attempt = attemptTrace(of: call)
+        if caller == nil, let attempt {
+            var random = SystemRandomNumberGenerator()
+            call.trace = attempt.child(using: &random)
+        }
+        // Requests without a rate limit, such as heartbeats, can be far more frequent than all others.
+        let isRoutine = if case .exempt = call.traits.rateLimit { true } else { false }
         let span = context.tracer?.startRequest(
-            "\(call.head.method.rawValue) \(call.template)", trace: call.trace,
-            caller: caller?.traceID == call.trace.traceID ? caller : nil, since: .now - start)
-        if let span { (call.span, call.trace) = (span, span.trace) }
+            "\(call.head.method.rawValue) \(call.template)", trace: call.trace, caller: caller ?? attempt,
+            since: .now - start, isRoutine: isRoutine)
+        guard let span else { return }
+        if let attempt, attempt.traceID != span.trace.traceID { span.addLink(to: attempt) }
+        call.span = span
+        call.trace = span.trace
+    }
+
+    /// The span of the worker's attempt, if the caller's credential is its lease.
+    private func attemptTrace(of call: Call) -> Telemetry.TraceContext? {
+        guard let principal = call.principal, case .lease(let taskID, let step) = principal.credential,
+            let key = TaskKey(tenant: principal.tenant, id: taskID), let task = context.cluster.state.task(key)
+        else { return nil }
+        return task.record.job(ofStep: step)?.attemptTrace(of: task.spec)
     }
 
     func endSpan(_ call: Call, _ answer: Answer) {

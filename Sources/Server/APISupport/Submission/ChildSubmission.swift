@@ -50,7 +50,7 @@ package struct ChildSubmission: Sendable {
         }
         child.spec.createdBy = parent.createdBy
         child.spec.team = parent.team
-        child.spec.trace = parent.trace
+        child.spec.trace = job.trace.map { RecordedTrace($0) } ?? parent.trace
         if task["priority"] == nil { child.spec.priority = parent.priority }
         if parent.automation.depth > 0 {
             // Otherwise a rule on the end of a task could start itself again through the children.

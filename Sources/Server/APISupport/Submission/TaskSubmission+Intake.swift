@@ -5,14 +5,21 @@ package import ClusterState
 package import JSON
 package import Orchestration
 package import Storage
+import Telemetry
 
 // The tasks of rules and schedules pass the same checks as those of clients.
 extension TaskSubmission: TaskIntake {
     package func prepare(_ body: JSONValue, for principal: Principal) async throws(AutomationError) -> PreparedTask {
+        var call = Call(posting: body.written(), to: "/api/v1/tasks", as: principal)
+        // No request has started a trace for this task.
+        let span = context.tracer?.startRequest("prepare_task", trace: call.trace, caller: nil, since: .zero)
+        call.trace = span?.trace ?? call.trace
         do throws(Problem) {
-            let checked = try await submission(Call(posting: body.written(), to: "/api/v1/tasks", as: principal))
+            let checked = try await submission(call)
+            span?.end(errorType: nil)
             return PreparedTask(checked.command, downloads: checked.downloads)
         } catch {
+            span?.end(errorType: error.code.rawValue)
             throw AutomationError(error)
         }
     }

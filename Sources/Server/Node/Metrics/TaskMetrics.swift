@@ -6,12 +6,13 @@ import Synchronization
 import Telemetry
 
 /// Counts the tasks that end. Every node applies every end: the one that ran the task counts it, and the leader those that nobody ran,
-/// so that the cluster's sum is right.
+/// so that the cluster's sum is right. For the same reason, only the leader records the spans of workers' attempts.
 struct TaskMetrics: Sendable {
     private let executions: CounterFamily
     private let duration: HistogramFamily
     private let assignments: CounterFamily
     private let deadLetters: Counter
+    private let droppedCheckpoints: Counter
 
     init(registry: MetricsRegistry) {
         executions = registry.counters(
@@ -24,6 +25,9 @@ struct TaskMetrics: Sendable {
         deadLetters = registry.counter(
             "amas_task_dead_letters_total",
             help: "Tasks that failed by deadline, max_attempts or as poison.")
+        droppedCheckpoints = registry.counter(
+            "amas_journal_dropped_checkpoints_total",
+            help: "Checkpoints and attempts that left the state before PostgreSQL had them; the leader counts them.")
         duration = registry.histograms(
             "amas_task_duration_seconds", help: "Task duration from start to finish.", unit: .seconds,
             labels: [.known("status", ["completed", "failed", "cancelled"])], buckets: .tasks)
@@ -39,6 +43,9 @@ struct TaskMetrics: Sendable {
             guard hasBegun.load(ordering: .relaxed) else {
                 let isMember = batch.state.node(node)?.record.bootID == boot.rawValue
                 return hasBegun.store(isMember, ordering: .relaxed)
+            }
+            if cluster?.leads == true {
+                for applied in batch.applied { record(applied.journal) }
             }
             for change in batch.applied.lazy.filter({ !$0.isDuplicate }).flatMap(\.assignments) {
                 // The node that loses a task is often gone, so the leader counts for it.
@@ -63,6 +70,11 @@ struct TaskMetrics: Sendable {
                 }
             }
         }
+    }
+
+    private func record(_ changes: JournalChanges) {
+        if changes.droppedRows > 0 { droppedCheckpoints.increment(by: changes.droppedRows) }
+        for attempt in changes.endedAttempts { attempt.recordSpan() }
     }
 
     private static func status(of kind: EventKind) -> String? {

@@ -10,6 +10,8 @@ final class OpenStream: Sendable {
     }
 
     let hasOriginalMessages: Bool
+    /// Nil unless the call is traced.
+    let span = Mutex<ResponseSpan?>(nil)
     private let body: EgressBody
     private let state: Mutex<State>
 

@@ -93,8 +93,8 @@ extension ProviderRouter {
                         hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime)
                     asked.append(this)
                     calls.begin {
-                        let version = call.options.account.attribution?.step?.version
-                        var answer = await call.kind.traced(provider, workerVersion: version) {
+                        let step = call.options.account.attribution?.step
+                        var answer = await call.kind.traced(provider, step: step) {
                             await ask(provider, pass.key, deadlines)
                         }
                         if case .failure(let failure) = answer.result {

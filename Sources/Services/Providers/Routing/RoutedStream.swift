@@ -23,6 +23,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
     }
 
     private let stream: OpenStream
+    private let span: ResponseSpan?
     private let state = Mutex(State())
     private let end: @Sendable (ProviderGate.Ending, TokenUsage) -> Void
 
@@ -36,6 +37,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
         self.changes = changes
         self.estimatedInput = estimatedInput
         self.stream = stream
+        span = stream.span.withLock { $0 }
         self.end = end
     }
 
@@ -84,6 +86,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
                     if case .usage(let usage) = event { state.usage = usage }
                     if case .finish = event { state.hasFinished = true }
                     state.receivedBytes += event.textBytes
+                    span?.record(event)
                 }
             }
             return events
@@ -100,6 +103,9 @@ public final class RoutedStream: AsyncSequence, Sendable {
             state.hasEnded = true
             return state
         }
-        if final != nil { end(ending, usage) }
+        guard final != nil else { return }
+        span?.record(.usage(usage))
+        if case .failed(let failure) = ending { span?.end(failure: failure) } else { span?.end(failure: nil) }
+        end(ending, usage)
     }
 }
