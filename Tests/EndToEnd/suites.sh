@@ -69,6 +69,7 @@ prepare_suite() {
       add_test_packages mcp jsonschema ;;
     Models) add_test_packages openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[openai]' ;;
     ObjectStore)
+      add_test_packages botocore
       export TEST_WEED=""
       if command -v micromamba >/dev/null; then
         install_conda seaweedfs=4.18

@@ -1,6 +1,7 @@
 """Agents that workers run, and the approvals that they request."""
 
 import os
+import re
 import subprocess
 
 import pytest
@@ -116,3 +117,19 @@ def test_each_requested_approval_is_shown_exactly_and_decided_by_name(page, clus
         page.get_by_role("dialog").get_by_role("button", name="Reject").click()
     assert sent.value.post_data_json["request"] == "third"
     expect(page.locator(".page-header .badge")).to_have_text("failed")
+
+
+def test_a_queue_shows_its_longest_wait_and_the_steps_that_no_worker_can_take(page, cluster):
+    tasks = []
+    for agent in "sorter", "stamper":
+        cluster.api("POST", "/agents", {"agent_id": agent, "name": agent, "queue": "parcels"})
+        tasks.append(cluster.submit(agent, task_type=agent, parameters={}))
+    Worker(cluster, "parcels", "sorting-1").claim(agents=["sorter"])
+    log_in(page, "/ui/workers", "manager")
+    warning = page.get_by_role("status").filter(has_text="No worker of parcels can take 1 step.")
+    expect(warning).to_contain_text("Agents: stamper.")
+    row = page.get_by_role("table", name="Queues").get_by_role("row", name="parcels")
+    expect(row.get_by_role("cell").last).to_have_text(re.compile(r"\d.*s$"))
+    for task in tasks:
+        cluster.api("POST", f"/tasks/{task}/cancel")
+    expect(warning).to_have_count(0)

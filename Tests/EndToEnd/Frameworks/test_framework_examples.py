@@ -12,6 +12,7 @@ import amas
 import pytest
 from harness import PROJECT, eventually
 from scripted import orders, script
+from spans import await_spans, submit_traced
 from support import TIMEOUT, awaited_approval, node_urls
 
 
@@ -52,14 +53,14 @@ def test_no_finished_model_call_is_paid_again_and_no_tool_repeats(cluster, clien
     model.held = 3
     with worker_to_kill(cluster, path, output):
         eventually(lambda: cluster.send("GET", f"/api/v1/agents/{agent}").status == 200, agent, 3 * TIMEOUT)
-        task = client.submit(agent, {"question": question}, max_attempts=1)
+        task_id = submit_traced(cluster, agent, parameters={"question": question}, max_attempts=1)
         eventually(lambda: len(model.requests) == 3, "the third turn", TIMEOUT)
     with worker_in_this_process(cluster, path, output):
         eventually(lambda: len(model.requests) == 4, "the third turn again", TIMEOUT)
-        assert awaited_approval(cluster, task.id)["parameters"] == {"tool": "refund", "arguments": {"order": "A"}}
+        assert awaited_approval(cluster, task_id)["parameters"] == {"tool": "refund", "arguments": {"order": "A"}}
         assert "refunding" not in output.read_text()
-        client.approve(task.id)
-        task = client.wait(task.id, timeout=TIMEOUT)
+        client.approve(task_id)
+        task = client.wait(task_id, timeout=TIMEOUT)
 
     answer = "Order A has shipped. Order A is refunded. Order B has shipped. Order C has shipped."
     assert (task.error, task.data) == (None, answer)
@@ -68,3 +69,6 @@ def test_no_finished_model_call_is_paid_again_and_no_tool_repeats(cluster, clien
     printed = output.read_text()
     assert [printed.count(text) for text in ("up A", "up B", "up C", "refunding A")] == [1, 1, 1, 1]
     assert client.stream(task.id).text() == f"Turn 1. Turn 2. Turn 3. {answer}"
+    tools = await_spans(cluster, task_id, "execute_tool", 4)
+    assert [span["gen_ai.tool.name"] for span in tools] == ["order_status"] * 3 + ["refund"]
+    assert {span["gen_ai.agent.name"] for span in await_spans(cluster, task_id, "chat", len(turns))} == {agent}

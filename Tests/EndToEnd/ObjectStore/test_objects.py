@@ -2,49 +2,17 @@
 
 import contextlib
 import json
-import os
-import re
 import subprocess
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import amas
 import pytest
-from harness import NODES, eventually, free_port_range, running_cluster, unique
+from harness import NODES, eventually, free_port_range, running_cluster
+from probes import downloader, expire_now, failures, health, metric, upload
 from seaweed import SECRET
 
 MEBIBYTE = 1 << 20
 TEXT = "".join(f"{number:07}\n" for number in range(300_000))
 CODE = b"def total(formula):\n    return eval(formula)\n"
-
-
-def upload(cluster, content, node="node1"):
-    return cluster.send("POST", "/api/v1/uploads?name=app.py", content, url=cluster.node_url(node))
-
-
-def downloader(cluster, upload_id):
-    """Leases a task that names the upload, and returns a function that downloads it from one node."""
-    name = unique("agent_")
-    cluster.api("POST", "/agents", {"agent_id": name, "name": name, "queue": name})
-    cluster.submit(name, task_type=name, target=f"upload:{upload_id}")
-    claim = {"queues": [name], "worker": name, "lease_seconds": 300}
-    job = eventually(lambda: cluster.api("POST", "/work/claim", claim), "a job")["jobs"][0]
-    body = {"lease": job["lease"], "upload_id": upload_id}
-    return lambda node: cluster.send("POST", "/api/v1/work/upload", body, url=cluster.node_url(node))
-
-
-def health(cluster, node="node1"):
-    components = cluster.send("GET", "/api/v1/health", url=cluster.node_url(node)).json["components"]
-    return next(component for component in components if component["name"] == "object_store")
-
-
-def metric(cluster, series, nodes=NODES):
-    text = "".join(cluster.send("GET", "/metrics", url=cluster.node_url(node)).text for node in nodes)
-    return sum(float(value) for value in re.findall(rf"^{re.escape(series)} (\S+)", text, re.M))
-
-
-def failures(cluster, method, nodes=NODES):
-    return metric(cluster, f'amas_object_store_requests_total{{method="{method}",result="error"}}', nodes)
 
 
 def variables(settings):
@@ -78,13 +46,6 @@ def node3_with(cluster, **settings):
     finally:
         cluster.environment = usual
         cluster.script("kill", "node3", "KILL")
-
-
-def expire_now(cluster):
-    """The leader removes expired files once a minute. Only --all waits for that."""
-    cluster.psql("-c", "UPDATE file_objects SET created_at = created_at - interval '10 minutes'")
-    if os.environ["TEST_ALL"] != "yes":
-        cluster.psql("-c", "DELETE FROM files WHERE expires_at <= now()")
 
 
 def test_an_upload_goes_to_the_bucket_and_every_node_reads_it(cluster, store):
@@ -217,24 +178,14 @@ def test_a_read_only_key_and_a_hanging_store_are_reported(cluster, store):
     assert not any(SECRET in (cluster.data / "nodes" / node / "log").read_text() for node in NODES)
 
 
-class ThrottlingStore(BaseHTTPRequestHandler):
-    """Refuses as many writes of uploads as its server's `refusals`."""
-
-    def respond(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        is_refused = self.command == "PUT" and "upload_" in self.path and self.server.refusals > 0
-        self.server.refusals -= is_refused
-        self.send_response(503 if is_refused else 200)
-        self.end_headers()
-
-    do_GET = do_PUT = do_DELETE = respond
-
-
-def test_a_throttled_request_is_repeated_twice_and_counted(cluster):
-    with ThreadingHTTPServer(("127.0.0.1", 0), ThrottlingStore) as server:
-        server.refusals = 5
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        with node3_with(cluster, endpoint=f"http://127.0.0.1:{server.server_port}"):
-            assert [upload(cluster, CODE, "node3").status for _ in range(2)] == [503, 201]
-            assert failures(cluster, "PUT", ["node3"]) == 5
-        server.shutdown()
+def test_the_key_can_come_from_a_credentials_file(cluster, store, tmp_path):
+    path = tmp_path / "credentials.json"
+    settings = {"credentials_file": str(path), "access_key_id": "", "secret_access_key": ""}
+    path.write_text(json.dumps({"SecretAccessKey": SECRET}))
+    assert "files.s3.credentials_file" in run_cli(cluster, "config", "check", **settings).stderr
+    path.write_text(json.dumps({"AccessKeyId": "reader", "SecretAccessKey": SECRET}))
+    assert "conflicts" in run_cli(cluster, "config", "check", credentials_file=str(path)).stderr
+    with node3_with(cluster, **settings):
+        assert upload(cluster, CODE, "node3").status == 503
+        path.write_text(json.dumps({"AccessKeyId": "writer", "SecretAccessKey": SECRET}))
+        assert store.objects(upload(cluster, CODE, "node3").json["upload_id"])

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import amas
@@ -16,6 +17,7 @@ from amas.testing._task import MemoryTask
 from amas.testing._transport import MemoryTransport
 from harness import Cluster, free_port_range, running_cluster, unique
 from harness.archive import archive_early, await_archived, connections
+from raw_worker import RawQueue
 from receiver import Receiver
 from support import TIMEOUT, create_agent
 
@@ -46,6 +48,13 @@ def client(cluster: Cluster) -> Iterator[amas.Client]:
     cluster.simulate("groq")
     with amas.Client(cluster.url, cluster.key) as connected:
         yield connected
+
+
+@pytest.fixture
+def queue(cluster: Cluster) -> Iterator[RawQueue]:
+    cluster.simulate("groq")
+    with ThreadPoolExecutor(1) as pool:
+        yield RawQueue(cluster, pool)
 
 
 @pytest.fixture

@@ -4,8 +4,7 @@ import itertools
 import json
 import os
 import uuid
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -14,13 +13,6 @@ from raw_worker import RawQueue, problem
 from support import admin_token, create_agent, node_fault, progress, provider_calls, worker_key
 
 MATCHES = {"outcome": "matches"}
-
-
-@pytest.fixture
-def queue(cluster: Cluster) -> Iterator[RawQueue]:
-    cluster.simulate("groq")
-    with ThreadPoolExecutor(1) as pool:
-        yield RawQueue(cluster, pool)
 
 
 def test_a_step_keeps_its_version_prompt_and_model(cluster: Cluster, queue: RawQueue) -> None:
