@@ -116,6 +116,7 @@ let base: [Target] = [
 
 let consensus: [Target] = [
     room("Raft", also: alwaysOptimized),
+    room("Clocks", imports: ["Raft"]),
     room("WriteAheadLog", imports: ["CPlatform"], also: alwaysOptimized),
     room(
         "ClusterState", imports: ["JSON", "Raft", "TextEncoding", "COpenSSL", "CLZ4", protobuf], exclude: ["Schema"]
@@ -123,7 +124,7 @@ let consensus: [Target] = [
     room(
         "RaftServer",
         imports: [
-            "Raft", "WriteAheadLog", "CPlatform", logging, .product(name: "NIOSSL", package: "swift-nio-ssl"),
+            "Clocks", "Raft", "WriteAheadLog", "CPlatform", logging, .product(name: "NIOSSL", package: "swift-nio-ssl"),
             .product(name: "NIOTLS", package: "swift-nio"),
         ] + nio),
 ]
@@ -309,7 +310,8 @@ let tools: [Target] = [
             .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
         ]),
-    room("RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf], also: alwaysOptimized),
+    room(
+        "RaftSimulation", imports: ["Clocks", "Raft", "WriteAheadLog", "ClusterState", protobuf], also: alwaysOptimized),
     .executableTarget(
         name: "amas-bench",
         dependencies: [
@@ -370,7 +372,7 @@ let testTargets: [Target] = [
             "JSON", "TestSupport", "TextEncoding", logging, tracing,
         ]),
     tests(of: "ClusterState", with: ["Raft", "TestSupport", protobuf]),
-    tests(of: "RaftServer", with: ["DiskFaults", "Raft", "TestSupport", "WriteAheadLog", logging] + nio),
+    tests(of: "RaftServer", with: ["Clocks", "DiskFaults", "Raft", "TestSupport", "WriteAheadLog", logging] + nio),
     tests(
         of: "RaftSimulation",
         with: [

@@ -24,7 +24,7 @@ struct MonotonicTime: Comparable, Sendable {
     }
 }
 
-/// Microseconds since 1970 by the wall clock, for display and for the leader's slewing only.
+/// Microseconds since 1970 by the system clock. A running server uses its `AgreedClock` instead.
 func wallTimeMicroseconds() -> UInt64 {
     var moment = timespec()
     clock_gettime(CLOCK_REALTIME, &moment)

@@ -69,8 +69,7 @@ extension RaftLoop {
                 "leader": standing.leader.map { .stringConvertible($0.rawValue) } ?? "none",
             ])
         if standing.role == .leader {
-            clock = ClusterClock(
-                continuing: greatestClusterTime, now: MonotonicTime.now, wallMicroseconds: wallTimeMicroseconds())
+            restartClusterClock()
         } else {
             snapshotStreams = [:]
             ports.stopSnapshots()

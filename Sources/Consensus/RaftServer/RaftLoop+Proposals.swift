@@ -78,8 +78,7 @@ extension RaftLoop {
     /// Appends all of it in one step. The times are stamped here, in the order of the log.
     private func propose(_ frames: inout [ForwardedFrame], _ proposals: [[UInt8]]) {
         guard !frames.isEmpty || !proposals.isEmpty else { return }
-        let wall = wallTimeMicroseconds()
-        let time = clock.read(now: MonotonicTime.now, wallMicroseconds: wall)
+        let (time, wall) = readStamps()
         var batch: [Proposal] = []
         batch.reserveCapacity(frames.reduce(proposals.count) { $0 + $1.proposals.count })
         origins.removeAll(keepingCapacity: true)

@@ -56,8 +56,7 @@ extension RaftLoop {
                             millisecondsSinceContact: 0)
                     },
                     millisecondsSinceLeaderContact: nil,
-                    clusterTimeMicroseconds: isLeader
-                        ? clock.read(now: MonotonicTime.now, wallMicroseconds: wallTimeMicroseconds()) : 0,
+                    clusterTimeMicroseconds: isLeader ? readStamps().cluster : 0,
                     hasLostMajority: hasLostMajority, halted: halted, logTrouble: logTrouble,
                     stalledThread: halted == nil && watchdog.isStalled ? .apply : nil,
                     hasApplyBacklog: hasApplyBacklog, uncommittedBytes: raft.uncommittedBytes,

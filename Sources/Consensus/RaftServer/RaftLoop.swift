@@ -1,3 +1,4 @@
+import Clocks
 import Logging
 import NIOCore
 import Raft
@@ -76,6 +77,7 @@ final class RaftLoop {
     let boot: BootID
     var raft: Raft
     var clock: ClusterClock
+    let agreedClock: AgreedClock
     /// The greatest cluster time in the log, stamped here or by any leader before.
     var greatestClusterTime: UInt64
     var storedSnapshot: SnapshotStore.Stored?
@@ -148,7 +150,7 @@ final class RaftLoop {
 
     init(
         start: Start, mailbox: Mailbox<LoopEvent>, ports: LoopPorts, limits: ServerLimits, logger: Logger,
-        reads: PendingReads, store: SnapshotStore, status: PublishedStatus
+        reads: PendingReads, store: SnapshotStore, status: PublishedStatus, agreedClock: AgreedClock
     ) {
         self.mailbox = mailbox
         self.ports = ports
@@ -157,6 +159,7 @@ final class RaftLoop {
         self.reads = reads
         self.store = store
         self.status = status
+        self.agreedClock = agreedClock
         boot = start.boot
         watchdog = ApplyWatchdog(limits)
         haltAtStart = start.halt
@@ -168,7 +171,8 @@ final class RaftLoop {
             guard entry.kind == .command else { return time }
             return max(time, Envelope.clusterTimeMicroseconds(of: entry.data) ?? 0)
         }
-        clock = ClusterClock(continuing: greatestClusterTime, now: origin, wallMicroseconds: wallTimeMicroseconds())
+        let now = agreedClock.now
+        clock = ClusterClock(continuing: greatestClusterTime, now: now.monotonic, wallMicroseconds: now.wall)
     }
 
     /// Runs until the mailbox is closed.
@@ -308,7 +312,7 @@ final class RaftLoop {
         case .snapshotReceipt:
             guard let receipt = SnapshotReceipt(decoding: bytes) else { return malformed(kind, peer) }
             ports.snapshotReceipt(peer, receipt)
-        case .ephemeral: ports.ephemeral(peer, bytes)
+        case .ephemeral: receiveEphemeral(bytes, from: peer)
         default: malformed(kind, peer)
         }
     }
@@ -323,6 +327,7 @@ final class RaftLoop {
         switch change {
         case .up:
             reachable.insert(peer)
+            probeClock(of: peer)
             step(.linkUp(peer))
             if raft.standing.leader == peer { resubmit() }  // What was on its way may be lost.
         case .down(let cause):
@@ -365,6 +370,7 @@ final class RaftLoop {
                 StateMachineHalt(reason: "\(damage): this node must be replaced, not wiped", isOfFolder: true))
         }
         watchMajority(now)
+        compareClocks()
         if limits.batchGapMilliseconds > 0 { batching.sample(at: now, LoadBatching.ThreadTimes.current) }
         watchdog.turn(applied: raft.appliedIndex, applicable: min(raft.commitIndex, raft.durableIndex))
         // What is overdue behind a backlog is most likely in it, and a copy would only make that longer.

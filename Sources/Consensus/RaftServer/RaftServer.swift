@@ -16,6 +16,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
     public let recoveredPosition: LogPosition
     /// What the state names and does not hold.
     public let payloads: PayloadStore
+    public let clock: AgreedClock
     private let callbacks: RaftServerCallbacks
     private let logger: Logger
 
@@ -126,11 +127,14 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
             storedSnapshot: recovery.storedSnapshot, clusterTimeMicroseconds: machine.clusterTimeMicroseconds,
             halt: recovery.crashes.halt)
         let (published, store) = (published, recovery.store)
+        let clock = AgreedClock(
+            node: identity.node, loggedWall: recovery.restored.lastWallMicroseconds ?? machine.clusterTimeMicroseconds)
+        self.clock = clock
         loop = ServerThread(name: "amas-raft") {
             RaftLoop(
                 start: start, mailbox: mailbox, ports: ports, limits: limits, logger: logger, reads: reads,
                 store: store,
-                status: published
+                status: published, agreedClock: clock
             ).run()
         }
         timekeeper = configuration.realtimePriority.map { priority in

@@ -65,6 +65,7 @@ public struct Dispatcher: Sendable {
         }
         await withDiscardingTaskGroup { group in
             group.addTask { await duty.run(on: cluster, logger: automation.logger) }
+            group.addTask { await automation.scheduleRewinding.run(on: cluster, logger: automation.logger) }
             var queues: [String: DispatchSlots] = [:]
             for await next in signals {
                 var names: [String] = []

@@ -88,8 +88,9 @@ final class ServiceLevels: RouteGroup {
     var counts: Counts { ownCounts + total(of: reports.withLock { Array($0.values) }) }
 
     private func total(of entries: [(minute: Int64, counts: Counts)]) -> Counts {
-        let oldest = minute - Self.windowMinutes + 1
-        return entries.filter { $0.minute >= oldest }.map(\.counts).reduce(Counts(), +)
+        let newest = minute
+        let window = (newest - Self.windowMinutes + 1)...newest
+        return entries.filter { window.contains($0.minute) }.map(\.counts).reduce(Counts(), +)
     }
 
     private var minute: Int64 { max(0, clock().microsecondsSince1970) / 60_000_000 }

@@ -29,13 +29,11 @@ struct JobDocument {
     /// The parameters and inputs are left out, and the worker fetches them with another call.
     private var isDeferred = false
 
-    init(_ job: JobView, lease: LeaseToken?, in state: ClusterState, _ tasks: TaskReader) {
+    init(_ job: JobView, lease: LeaseToken?, in state: ClusterState) {
         let (key, record) = (job.task.key, job.task.record)
         (self.job, self.lease) = (job, lease)
         agent = state.agent(tenant: key.tenant, id: job.plan.agent)?.record.spec
-        deadline =
-            record.deadlineAt == 0
-            ? nil : tasks.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
+        deadline = state.deadlineWall(of: record).map { WallTime(unsigned: $0) }
         instructions = state.instructions(ofStep: job.record.step, of: job.task)
         features = state.supportsWorkerVersions ? ["divergence", "tool_spans"] : []
         budgetLeft = state.remainingBudget(of: key)?.left

@@ -128,7 +128,7 @@ extension WorkRoutes {
                 _ = try? await step.complete(.release, at: clock())
                 continue
             }
-            var document = JobDocument(job, lease: token, in: state, tasks)
+            var document = JobDocument(job, lease: token, in: state)
             if preparing == nil, document.mayBeLarge {
                 preparing = workers.leases.hold(leases, for: Self.longestPreparation)
             }
@@ -153,7 +153,7 @@ extension WorkRoutes {
         try fields.check()
         let step = try await readingLease(text, call)
         let state = cluster.state
-        var document = JobDocument(step.job, lease: step.token, in: state, tasks)
+        var document = JobDocument(step.job, lease: step.token, in: state)
         try await document.load(in: state, tasks, values, within: nil)
         return .json(document.encoded())
     }

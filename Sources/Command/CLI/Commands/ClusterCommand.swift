@@ -68,8 +68,8 @@ struct ClusterCommand: ParsableCommand {
 
         private static func text(_ body: JSONValue) -> String {
             let names = [
-                "name", "role", "status", "match_index", "lag_entries", "last_contact_seconds", "http_address",
-                "version",
+                "name", "role", "status", "match_index", "lag_entries", "last_contact_seconds", "clock_skew_seconds",
+                "http_address", "version",
             ]
             let rows = members(body).map { member in
                 names.map {
@@ -85,7 +85,7 @@ struct ClusterCommand: ParsableCommand {
                 + "seen by \(TaskPrinting.plain(body["seen_by"]))"
             return head + "\n\n"
                 + Terminal.table(
-                    [["NAME", "ROLE", "STATUS", "MATCH", "LAG", "CONTACT", "ADDRESS", "VERSION"]] + rows)
+                    [["NAME", "ROLE", "STATUS", "MATCH", "LAG", "CONTACT", "SKEW", "ADDRESS", "VERSION"]] + rows)
         }
     }
 }

@@ -7,6 +7,7 @@ import Node
 struct ClusterCheckup: Sendable {
     /// Beyond, deadlines, tokens and logs of two nodes no longer fit together.
     private static let clockTolerance = 2.0
+    private static let reportedJumpSeconds: UInt64 = 60
 
     let client: ClusterClient
     /// One client for each address, to ask every node for the time.
@@ -43,12 +44,36 @@ struct ClusterCheckup: Sendable {
                     subject: "cluster", problem: "failure tolerance is 0: losing one voter stops the cluster",
                     advice: advice))
         }
+        findings += clockFindings(ofCluster: cluster)
+        let alarms = (cluster["alarms"]?.arrayValue ?? []).filter { $0["alarm"]?.stringValue != "clock_skew" }
         return findings
-            + (cluster["alarms"]?.arrayValue ?? []).map { alarm in
+            + alarms.map { alarm in
                 Finding(
                     subject: "member \(TaskPrinting.plain(alarm["member"]))",
                     problem: "alarm \(TaskPrinting.plain(alarm["alarm"]))", advice: "see its log")
             }
+    }
+
+    private static func clockFindings(ofCluster cluster: JSONValue) -> [Finding] {
+        var findings: [Finding] = []
+        for alarm in cluster["alarms"]?.arrayValue ?? [] where alarm["alarm"]?.stringValue == "clock_skew" {
+            let member = cluster["members"]?.arrayValue?.first { $0["name"] == alarm["member"] }
+            let skew = member?["clock_skew_seconds"]?.numberValue ?? 0
+            let seconds = Int(exactly: abs(skew).rounded()) ?? .max
+            findings.append(
+                Finding(
+                    subject: "clock of \(TaskPrinting.plain(alarm["member"]))",
+                    problem: "clock skew: it is \(seconds) s \(skew > 0 ? "ahead of" : "behind") the cluster's time",
+                    advice: "synchronize it with NTP (chrony, systemd-timesyncd)"))
+        }
+        if let jump = cluster["clock"]?["unsettled_jump_seconds"]?.integerValue, jump.magnitude > reportedJumpSeconds {
+            findings.append(
+                Finding(
+                    subject: "cluster clock",
+                    problem: "it jumped \(jump.magnitude) s \(jump > 0 ? "forward" : "back") in the last 24 hours",
+                    advice: "if the time is wrong, correct it now: retention follows a jump after 24 hours"))
+        }
+        return findings
     }
 
     static func findings(ofHealth health: JSONValue) -> [Finding] {

@@ -16,9 +16,11 @@ extension ClusterState {
     public var isAdmissionTight: Bool { admittedBytes >= tightBytes }
 
     /// Whether the budget has room for the results of more running work. Waiting tasks never prevent a start by
-    /// themselves, because only running them frees their bytes.
+    /// themselves, because only running them frees their bytes. Nothing starts until all overdue tasks have failed.
     public var mayStartWork: Bool {
-        !supportsTeams || admittedBytes < indexes.settings.admissionLimitBytes || indexes.finishedBytes <= resultsPart
+        guard firstOverdueTask == nil else { return false }
+        return !supportsTeams || admittedBytes < indexes.settings.admissionLimitBytes
+            || indexes.finishedBytes <= resultsPart
     }
 
     /// Slots bound the reservations of nodes, and this those of workers. A user with few leases always gets another.

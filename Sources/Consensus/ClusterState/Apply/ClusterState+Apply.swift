@@ -172,6 +172,7 @@ extension ClusterState {
     }
 
     mutating func begin(index: LogIndex, term: Term, envelope: Envelope?) {
+        let previous = stamps
         if term > position.term { position.termBegan = index }
         position.index = index
         position.term = term
@@ -190,6 +191,7 @@ extension ClusterState {
         entry.forgottenLeft = limits.forgottenRowsPerEntry
         entry.changes.begin(previous: position.hash, index: index, now: position.now)
         precondition(entry.events.isEmpty && entry.assignments.isEmpty, "the entry before was sealed")
+        if envelope != nil { trackClock(since: previous) }
     }
 
     mutating func seal(envelope: Envelope?, outcome: Outcome, isDuplicate: Bool = false) -> Applied {

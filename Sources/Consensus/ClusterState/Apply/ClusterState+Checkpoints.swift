@@ -93,7 +93,9 @@ extension ClusterState {
                 ofStep: step, key, &record, spec, subject: command.subject, request: (command.name, request.repeats))
             if let job, let asked = record.approvals.indices.last {
                 record.approvals[asked].returnsRejection = command.returnsRejection
-                if command.timeoutMilliseconds > 0 {
+                if command.timeoutMilliseconds > 0, tracksClock {
+                    record.approvals[asked].countdown = countdown(milliseconds: command.timeoutMilliseconds)
+                } else if command.timeoutMilliseconds > 0 {
                     record.approvals[asked].dueWall = wall(after: command.timeoutMilliseconds)
                 }
                 endLease(ofJob: job, key, &record, spec, as: .attemptWaiting)

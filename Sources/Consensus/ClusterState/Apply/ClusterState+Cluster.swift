@@ -20,6 +20,7 @@ extension ClusterState {
         record.createdAt = position.now.microseconds
         record.createdWall = entry.wallTime
         putCluster(record)
+        startTrackingClock()
         return .done(count: 1)
     }
 
@@ -47,6 +48,7 @@ extension ClusterState {
         precondition(command.version <= supportedVersion, "apply stops before a version it does not know")
         if command.version == machineVersion { return .done(count: 0) }
         changeCluster { $0.machineVersion = command.version }
+        startTrackingClock()
         startReview()
         return .done(count: 1)
     }

@@ -95,8 +95,8 @@ extension ClusterState {
 
     /// A cutoff falls again if its period is raised, or if the clock was ahead.
     mutating func apply(_ command: RetentionAdvanced) -> Outcome {
-        let tasks = Settings.cutoff(days: settings.taskRetentionDays, at: entry.wallTime) ?? 0
-        let events = Settings.cutoff(days: settings.eventRetentionDays, at: entry.wallTime) ?? 0
+        let tasks = clock.cutoff(days: settings.taskRetentionDays) ?? 0
+        let events = clock.cutoff(days: settings.eventRetentionDays) ?? 0
         changeCluster {
             ($0.tasksExpiredWall, $0.eventsExpiredWall) = (tasks, events)
             $0.highestExpiredWall = max($0.highestExpiredWall, tasks)
@@ -124,9 +124,4 @@ extension ClusterState {
 
 extension Settings {
     public var hasRetention: Bool { taskRetentionDays > 0 || eventRetentionDays > 0 }
-
-    /// The wall time before which data is older than a retention period. Nil if the period is 0, which keeps everything.
-    public static func cutoff(days: UInt32, at wall: UInt64) -> UInt64? {
-        days == 0 ? nil : wall - min(wall, UInt64(min(days, 1_000_000)) * 86_400_000_000)
-    }
 }

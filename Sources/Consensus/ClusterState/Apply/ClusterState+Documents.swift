@@ -131,6 +131,7 @@ extension ClusterState {
     mutating func putDocument(_ record: DocumentRecord, at key: BytesKey) {
         var record = record
         record.revision = currentRevision.rawValue
+        record.totalSetback = clockRecord.totalSetback(forDueWall: record.dueWall, at: stamps)
         indexes.documentChanged(key, from: tables.documents[key], to: record)
         tables.documents.put(record, at: key, &entry.changes)
     }

@@ -8,9 +8,26 @@ extension ClusterState {
             return .rejected(.invalid(field: "spending.principal"))
         }
         guard isNews(command.number) else { return .done(count: 0) }
-        let day = WallDay(containing: entry.wallTime)
+        let day = WallDay(containing: clock.latest)
         for spending in command.spending { add(spending, on: day) }
         return .done(count: UInt64(command.spending.count))
+    }
+
+    /// A row that was booked while the clock was ahead.
+    var firstFutureSpending: BytesKey? {
+        guard tracksClock, !indexes.spendingDays.isEmpty else { return nil }
+        let tomorrow = WallDay(containing: clock.latest).rawValue + 1
+        return indexes.spendingDays.first(from: SpendingDayKey(day: tomorrow, row: BytesKey([])))?.row
+    }
+
+    mutating func rewindFutureSpending() {
+        while entry.movesLeft > 0, let key = firstFutureSpending, let known = tables.spending[key] {
+            entry.movesLeft -= 1
+            var record = known
+            record.rewind(to: WallDay(containing: clock.latest))
+            indexes.spendingChanged(key, from: known, to: record)
+            tables.spending.put(record, at: key, &entry.changes)
+        }
     }
 
     /// Whether the session has not brought this report before.
@@ -31,8 +48,7 @@ extension ClusterState {
         }
         var record = known ?? SpendingRecord()
         if day.rawValue > record.day {
-            record.day = day.rawValue
-            record.microUsd = 0
+            record.advance(to: day, keepingFrom: WallDay(containing: clock.settled))
         }
         record.microUsd = record.microUsd.addingSaturated(spending.microUsd)
         record.totalMicroUsd = record.totalMicroUsd.addingSaturated(spending.microUsd)

@@ -75,6 +75,7 @@ extension ClusterState {
             record.resultLimitBytes = resultLimit(for: spec)
             if spec.deadlineMilliseconds > 0 {
                 record.deadlineAt = position.now.adding(milliseconds: spec.deadlineMilliseconds).microseconds
+                if tracksClock { record.deadlineElapsed = elapsed(after: spec.deadlineMilliseconds) }
             }
         }
         switch dependencies {

@@ -10,13 +10,22 @@ extension ClusterState {
             fire(next.timer)
             fired += 1
         }
-        while fired < UInt64(limits.timersPerEntry), let next = indexes.waits.timeouts.first, next.key <= entry.wallTime
-        {
+        while fired < UInt64(limits.timersPerEntry), let next = firstTimeout, next.wall <= entry.wallTime {
             timeOut(next.task)
             fired += 1
         }
         if fired > 0 { count { $0.timersFired += fired } }
         return .done(count: fired)
+    }
+
+    /// Part of every entry, because the first one after an outage would otherwise start these tasks.
+    mutating func failOverdueTasks() {
+        var fired: UInt64 = 0
+        while fired < UInt64(limits.timersPerEntry), let key = firstOverdueTask {
+            fire(.deadline(key))
+            fired += 1
+        }
+        if fired > 0 { count { $0.timersFired += fired } }
     }
 
     private mutating func fire(_ timer: Timers.Timer) {

@@ -101,6 +101,8 @@ extension ClusterState {
 
     /// A reseal replaces the file of a large checkpoint by a copy, which earlier builds neither find nor keep.
     public static let resealSince: UInt32 = 13
+    /// Jumps of wall time are tracked, and a deadline passes during an outage.
+    public static let clockJumpsSince: UInt32 = 13
     /// After a node death, a task counts as running only once its next node has reported the start.
     public static let confirmedRestartSince: UInt32 = 13
     /// A reassigned task also belongs to its new user, and its callback can be accepted.

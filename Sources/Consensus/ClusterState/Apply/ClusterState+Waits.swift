@@ -63,7 +63,11 @@ extension ClusterState {
         row.wait = command.wait
         row.wait.outcomeCode = .undecided
         row.wait.childCount = UInt32(command.wait.children.count)
-        if command.hasTimeoutMilliseconds { row.wait.dueWall = wall(after: command.timeoutMilliseconds) }
+        row.wait.clearCountdown()
+        if command.hasTimeoutMilliseconds {
+            row.wait.dueWall = wall(after: command.timeoutMilliseconds)
+            if tracksClock { row.wait.countdown = countdown(milliseconds: command.timeoutMilliseconds) }
+        }
         return row
     }
 
@@ -107,7 +111,7 @@ extension ClusterState {
             else { return nil }
             let wait = row.wait
             suspension.topics += wait.topics
-            suspension.dueWall = [suspension.dueWall, wait.dueWall].filter { $0 != 0 }.min() ?? 0
+            suspension.addTimeout(of: wait)
             let unfinished = wait.children.filter { isUnfinished(child: $0, of: key) }
             guard !unfinished.isEmpty else { continue }
             // Watching the middle one halves the rest each time, from whichever end the children finish.
@@ -132,10 +136,10 @@ extension ClusterState {
     mutating func timeOut(_ key: TaskKey) {
         guard var record = tables.tasks[key] else { preconditionFailure("the index names live tasks") }
         let now = entry.wallTime
-        wake(key, &record) { $0.dueWall != 0 && $0.dueWall <= now }
-        while let place = record.approvals.firstIndex(where: {
-            $0.code == .awaited && $0.dueWall != 0 && $0.dueWall <= now
-        }) {
+        func hasPassed(_ due: UInt64?) -> Bool { due.map { $0 <= now } ?? false }
+        let dueSteps = record.suspensions.filter { hasPassed(dueWall(of: $0)) }.map(\.step)
+        wake(key, &record) { dueSteps.contains($0.step) }
+        while let place = record.approvals.firstIndex(where: { $0.code == .awaited && hasPassed(dueWall(of: $0)) }) {
             var rejection = StepDecided()
             rejection.decidedBy = "(timeout)"
             rejection.reason = "no user decided before the timeout"

@@ -9,6 +9,8 @@ extension ClusterState {
     }
 
     mutating func continueWork() {
+        failOverdueTasks()
+        rewindFutureSpending()
         while let (key, row) = tables.work.rows.first {
             guard progress(key.subject, row.record) else { break }
             tables.work.remove(key, &entry.changes)
@@ -36,7 +38,7 @@ extension ClusterState {
 
     /// Whether an entry would do something although no timer is due.
     var hasWork: Bool {
-        if !tables.work.isEmpty || !indexes.toWorkers.isEmpty { return true }
+        if !tables.work.isEmpty || !indexes.toWorkers.isEmpty || firstFutureSpending != nil { return true }
         if !indexes.queue.isEmpty && indexes.roomiestNode != nil && mayStartWork { return true }
         return indexes.retainedBytes > settings.retainedLimitBytes && !indexes.timers.evictions.isEmpty
     }

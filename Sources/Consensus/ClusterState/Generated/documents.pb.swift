@@ -137,6 +137,12 @@ public nonisolated struct DocumentRecord: @unchecked Sendable {
     set {_uniqueStorage()._unreadFirings = newValue}
   }
 
+  /// Set by apply: the clock's `total_setback` when `due_wall` was computed (since 13).
+  public var totalSetback: UInt64 {
+    get {_storage._totalSetback}
+    set {_uniqueStorage()._totalSetback = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -262,7 +268,7 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DocumentRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}body\0\u{1}tags\0\u{1}queue\0\u{3}due_wall\0\u{3}is_history\0\u{3}task_event\0\u{1}automation\0\u{1}revision\0\u{3}expires_at\0\u{3}unread_firings\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}body\0\u{1}tags\0\u{1}queue\0\u{3}due_wall\0\u{3}is_history\0\u{3}task_event\0\u{1}automation\0\u{1}revision\0\u{3}expires_at\0\u{3}unread_firings\0\u{4}\u{4}total_setback\0")
 
   fileprivate class _StorageClass {
     var _body: Data = Data()
@@ -275,6 +281,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _revision: UInt64 = 0
     var _expiresAt: UInt64 = 0
     var _unreadFirings: [UInt32] = []
+    var _totalSetback: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -295,6 +302,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _revision = source._revision
       _expiresAt = source._expiresAt
       _unreadFirings = source._unreadFirings
+      _totalSetback = source._totalSetback
     }
   }
 
@@ -323,6 +331,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 8: try { try decoder.decodeSingularFixed64Field(value: &_storage._revision) }()
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresAt) }()
         case 10: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadFirings) }()
+        case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._totalSetback) }()
         default: break
         }
       }
@@ -365,6 +374,9 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._unreadFirings.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._unreadFirings, fieldNumber: 10)
       }
+      if _storage._totalSetback != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._totalSetback, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -384,6 +396,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._revision != rhs_storage._revision {return false}
         if _storage._expiresAt != rhs_storage._expiresAt {return false}
         if _storage._unreadFirings != rhs_storage._unreadFirings {return false}
+        if _storage._totalSetback != rhs_storage._totalSetback {return false}
         return true
       }
       if !storagesAreEqual {return false}

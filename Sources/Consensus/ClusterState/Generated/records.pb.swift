@@ -447,46 +447,83 @@ public nonisolated enum BreakerStateCode: SwiftProtobuf.Enum, Swift.CaseIterable
 }
 
 /// Table 1: the one row about the cluster itself.
-public nonisolated struct ClusterRecord: Sendable {
+public nonisolated struct ClusterRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var clusterID: String = String()
+  public var clusterID: String {
+    get {_storage._clusterID}
+    set {_uniqueStorage()._clusterID = newValue}
+  }
 
-  public var generation: UInt32 = 0
+  public var generation: UInt32 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
-  public var machineVersion: UInt32 = 0
+  public var machineVersion: UInt32 {
+    get {_storage._machineVersion}
+    set {_uniqueStorage()._machineVersion = newValue}
+  }
 
   public var settings: Settings {
-    get {_settings ?? Settings()}
-    set {_settings = newValue}
+    get {_storage._settings ?? Settings()}
+    set {_uniqueStorage()._settings = newValue}
   }
   /// Returns true if `settings` has been explicitly set.
-  public var hasSettings: Bool {self._settings != nil}
+  public var hasSettings: Bool {_storage._settings != nil}
   /// Clears the value of `settings`. Subsequent reads from it will return its default value.
-  public mutating func clearSettings() {self._settings = nil}
+  public mutating func clearSettings() {_uniqueStorage()._settings = nil}
 
-  public var projectedThrough: UInt64 = 0
+  public var projectedThrough: UInt64 {
+    get {_storage._projectedThrough}
+    set {_uniqueStorage()._projectedThrough = newValue}
+  }
 
-  public var createdAt: UInt64 = 0
+  public var createdAt: UInt64 {
+    get {_storage._createdAt}
+    set {_uniqueStorage()._createdAt = newValue}
+  }
 
-  public var createdWall: UInt64 = 0
+  public var createdWall: UInt64 {
+    get {_storage._createdWall}
+    set {_uniqueStorage()._createdWall = newValue}
+  }
 
   /// Tasks that finished before this time count as deleted; 0 without retention (since 10).
-  public var tasksExpiredWall: UInt64 = 0
+  public var tasksExpiredWall: UInt64 {
+    get {_storage._tasksExpiredWall}
+    set {_uniqueStorage()._tasksExpiredWall = newValue}
+  }
 
   /// The same for events (since 10).
-  public var eventsExpiredWall: UInt64 = 0
+  public var eventsExpiredWall: UInt64 {
+    get {_storage._eventsExpiredWall}
+    set {_uniqueStorage()._eventsExpiredWall = newValue}
+  }
 
   /// The highest `tasks_expired_wall` so far (since 10).
-  public var highestExpiredWall: UInt64 = 0
+  public var highestExpiredWall: UInt64 {
+    get {_storage._highestExpiredWall}
+    set {_uniqueStorage()._highestExpiredWall = newValue}
+  }
+
+  /// (since 13)
+  public var clock: ClockRecord {
+    get {_storage._clock ?? ClockRecord()}
+    set {_uniqueStorage()._clock = newValue}
+  }
+  /// Returns true if `clock` has been explicitly set.
+  public var hasClock: Bool {_storage._clock != nil}
+  /// Clears the value of `clock`. Subsequent reads from it will return its default value.
+  public mutating func clearClock() {_uniqueStorage()._clock = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _settings: Settings? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Table 2, by node id.
@@ -990,6 +1027,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._bindings = newValue}
   }
 
+  /// The deadline in elapsed time, which includes outages. Ignored without `deadline_at` (since 13).
+  public var deadlineElapsed: UInt64 {
+    get {_storage._deadlineElapsed}
+    set {_uniqueStorage()._deadlineElapsed = newValue}
+  }
+
   /// Set once an agent has emitted something (since 12).
   public var stream: StreamSummary {
     get {_storage._stream ?? StreamSummary()}
@@ -1181,9 +1224,21 @@ public nonisolated struct ApprovalRecord: Sendable {
 
   public var returnsRejection: Bool = false
 
+  /// Replaces `due_wall` (since 13).
+  public var countdown: Countdown {
+    get {_countdown ?? Countdown()}
+    set {_countdown = newValue}
+  }
+  /// Returns true if `countdown` has been explicitly set.
+  public var hasCountdown: Bool {self._countdown != nil}
+  /// Clears the value of `countdown`. Subsequent reads from it will return its default value.
+  public mutating func clearCountdown() {self._countdown = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _countdown: Countdown? = nil
 }
 
 /// Table 22, by (tenant, task id): a task that failed for a reason which somebody should look at (since 6).
@@ -1962,7 +2017,7 @@ public nonisolated struct SpendingRecord: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Days since 1970 by the wall time of the entry; never falls.
+  /// Days since 1970 by the wall time of the entry. Before 13, it never falls.
   public var day: UInt64 = 0
 
   /// On that day.
@@ -1976,6 +2031,9 @@ public nonisolated struct SpendingRecord: Sendable {
   public var outputTokens: UInt64 = 0
 
   public var calls: UInt64 = 0
+
+  /// The days that a correction of the clock may return to, oldest first (since 13).
+  public var earlierDays: [DaySpending] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2126,78 +2184,139 @@ nonisolated extension BreakerStateCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ClusterRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0\u{3}tasks_expired_wall\0\u{3}events_expired_wall\0\u{3}highest_expired_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0\u{3}tasks_expired_wall\0\u{3}events_expired_wall\0\u{3}highest_expired_wall\0\u{2}\u{4}clock\0")
+
+  fileprivate class _StorageClass {
+    var _clusterID: String = String()
+    var _generation: UInt32 = 0
+    var _machineVersion: UInt32 = 0
+    var _settings: Settings? = nil
+    var _projectedThrough: UInt64 = 0
+    var _createdAt: UInt64 = 0
+    var _createdWall: UInt64 = 0
+    var _tasksExpiredWall: UInt64 = 0
+    var _eventsExpiredWall: UInt64 = 0
+    var _highestExpiredWall: UInt64 = 0
+    var _clock: ClockRecord? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _clusterID = source._clusterID
+      _generation = source._generation
+      _machineVersion = source._machineVersion
+      _settings = source._settings
+      _projectedThrough = source._projectedThrough
+      _createdAt = source._createdAt
+      _createdWall = source._createdWall
+      _tasksExpiredWall = source._tasksExpiredWall
+      _eventsExpiredWall = source._eventsExpiredWall
+      _highestExpiredWall = source._highestExpiredWall
+      _clock = source._clock
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.machineVersion) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
-      case 5: try { try decoder.decodeSingularFixed64Field(value: &self.projectedThrough) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.createdAt) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.createdWall) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.tasksExpiredWall) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.eventsExpiredWall) }()
-      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.highestExpiredWall) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._clusterID) }()
+        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._machineVersion) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._settings) }()
+        case 5: try { try decoder.decodeSingularFixed64Field(value: &_storage._projectedThrough) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdAt) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdWall) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._tasksExpiredWall) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._eventsExpiredWall) }()
+        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._highestExpiredWall) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._clock) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.clusterID.isEmpty {
-      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 1)
-    }
-    if self.generation != 0 {
-      try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 2)
-    }
-    if self.machineVersion != 0 {
-      try visitor.visitSingularUInt32Field(value: self.machineVersion, fieldNumber: 3)
-    }
-    try { if let v = self._settings {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if self.projectedThrough != 0 {
-      try visitor.visitSingularFixed64Field(value: self.projectedThrough, fieldNumber: 5)
-    }
-    if self.createdAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.createdAt, fieldNumber: 6)
-    }
-    if self.createdWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.createdWall, fieldNumber: 7)
-    }
-    if self.tasksExpiredWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.tasksExpiredWall, fieldNumber: 8)
-    }
-    if self.eventsExpiredWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.eventsExpiredWall, fieldNumber: 9)
-    }
-    if self.highestExpiredWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.highestExpiredWall, fieldNumber: 10)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._clusterID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._clusterID, fieldNumber: 1)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 2)
+      }
+      if _storage._machineVersion != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._machineVersion, fieldNumber: 3)
+      }
+      try { if let v = _storage._settings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._projectedThrough != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._projectedThrough, fieldNumber: 5)
+      }
+      if _storage._createdAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._createdAt, fieldNumber: 6)
+      }
+      if _storage._createdWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._createdWall, fieldNumber: 7)
+      }
+      if _storage._tasksExpiredWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._tasksExpiredWall, fieldNumber: 8)
+      }
+      if _storage._eventsExpiredWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._eventsExpiredWall, fieldNumber: 9)
+      }
+      if _storage._highestExpiredWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._highestExpiredWall, fieldNumber: 10)
+      }
+      try { if let v = _storage._clock {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ClusterRecord, rhs: ClusterRecord) -> Bool {
-    if lhs.clusterID != rhs.clusterID {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs.machineVersion != rhs.machineVersion {return false}
-    if lhs._settings != rhs._settings {return false}
-    if lhs.projectedThrough != rhs.projectedThrough {return false}
-    if lhs.createdAt != rhs.createdAt {return false}
-    if lhs.createdWall != rhs.createdWall {return false}
-    if lhs.tasksExpiredWall != rhs.tasksExpiredWall {return false}
-    if lhs.eventsExpiredWall != rhs.eventsExpiredWall {return false}
-    if lhs.highestExpiredWall != rhs.highestExpiredWall {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._clusterID != rhs_storage._clusterID {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._machineVersion != rhs_storage._machineVersion {return false}
+        if _storage._settings != rhs_storage._settings {return false}
+        if _storage._projectedThrough != rhs_storage._projectedThrough {return false}
+        if _storage._createdAt != rhs_storage._createdAt {return false}
+        if _storage._createdWall != rhs_storage._createdWall {return false}
+        if _storage._tasksExpiredWall != rhs_storage._tasksExpiredWall {return false}
+        if _storage._eventsExpiredWall != rhs_storage._eventsExpiredWall {return false}
+        if _storage._highestExpiredWall != rhs_storage._highestExpiredWall {return false}
+        if _storage._clock != rhs_storage._clock {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2440,7 +2559,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{2}\u{e}stream\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{4}\u{4}deadline_elapsed\0\u{2}\u{a}stream\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2509,6 +2628,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _descendantCostMicroUsd: UInt64 = 0
     var _reservations: [BudgetReservation] = []
     var _bindings: [StepBinding] = []
+    var _deadlineElapsed: UInt64 = 0
     var _stream: StreamSummary? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -2586,6 +2706,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _descendantCostMicroUsd = source._descendantCostMicroUsd
       _reservations = source._reservations
       _bindings = source._bindings
+      _deadlineElapsed = source._deadlineElapsed
       _stream = source._stream
     }
   }
@@ -2671,6 +2792,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 64: try { try decoder.decodeSingularUInt64Field(value: &_storage._descendantCostMicroUsd) }()
         case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._reservations) }()
         case 66: try { try decoder.decodeRepeatedMessageField(value: &_storage._bindings) }()
+        case 70: try { try decoder.decodeSingularUInt64Field(value: &_storage._deadlineElapsed) }()
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
         default: break
         }
@@ -2882,6 +3004,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._bindings.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._bindings, fieldNumber: 66)
       }
+      if _storage._deadlineElapsed != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._deadlineElapsed, fieldNumber: 70)
+      }
       try { if let v = _storage._stream {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
       } }()
@@ -2960,6 +3085,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._descendantCostMicroUsd != rhs_storage._descendantCostMicroUsd {return false}
         if _storage._reservations != rhs_storage._reservations {return false}
         if _storage._bindings != rhs_storage._bindings {return false}
+        if _storage._deadlineElapsed != rhs_storage._deadlineElapsed {return false}
         if _storage._stream != rhs_storage._stream {return false}
         return true
       }
@@ -3254,7 +3380,7 @@ nonisolated extension EffectRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0\u{2}\u{4}countdown\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3273,12 +3399,17 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.repeats) }()
       case 10: try { try decoder.decodeSingularUInt64Field(value: &self.dueWall) }()
       case 11: try { try decoder.decodeSingularBoolField(value: &self.returnsRejection) }()
+      case 15: try { try decoder.decodeSingularMessageField(value: &self._countdown) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.step != 0 {
       try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 1)
     }
@@ -3312,6 +3443,9 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.returnsRejection != false {
       try visitor.visitSingularBoolField(value: self.returnsRejection, fieldNumber: 11)
     }
+    try { if let v = self._countdown {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3327,6 +3461,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.repeats != rhs.repeats {return false}
     if lhs.dueWall != rhs.dueWall {return false}
     if lhs.returnsRejection != rhs.returnsRejection {return false}
+    if lhs._countdown != rhs._countdown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4756,7 +4891,7 @@ nonisolated extension ProviderKey: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension SpendingRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".SpendingRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}day\0\u{3}micro_usd\0\u{3}total_micro_usd\0\u{3}input_tokens\0\u{3}output_tokens\0\u{1}calls\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}day\0\u{3}micro_usd\0\u{3}total_micro_usd\0\u{3}input_tokens\0\u{3}output_tokens\0\u{1}calls\0\u{4}\u{4}earlier_days\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4770,6 +4905,7 @@ nonisolated extension SpendingRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.inputTokens) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.outputTokens) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.calls) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.earlierDays) }()
       default: break
       }
     }
@@ -4794,6 +4930,9 @@ nonisolated extension SpendingRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.calls != 0 {
       try visitor.visitSingularUInt64Field(value: self.calls, fieldNumber: 6)
     }
+    if !self.earlierDays.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.earlierDays, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4804,6 +4943,7 @@ nonisolated extension SpendingRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.inputTokens != rhs.inputTokens {return false}
     if lhs.outputTokens != rhs.outputTokens {return false}
     if lhs.calls != rhs.calls {return false}
+    if lhs.earlierDays != rhs.earlierDays {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -88,9 +88,21 @@ public nonisolated struct WaitRecord: Sendable {
 
   public var outcomeCode: WaitOutcomeCode = .undecided
 
+  /// Set by apply for a timeout that is a duration. `due_wall` is then only for display (since 13).
+  public var countdown: Countdown {
+    get {_countdown ?? Countdown()}
+    set {_countdown = newValue}
+  }
+  /// Returns true if `countdown` has been explicitly set.
+  public var hasCountdown: Bool {self._countdown != nil}
+  /// Clears the value of `countdown`. Subsequent reads from it will return its default value.
+  public mutating func clearCountdown() {self._countdown = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _countdown: Countdown? = nil
 }
 
 /// A step that has no job until one of its waits is ready. Part of its task's record.
@@ -113,9 +125,21 @@ public nonisolated struct Suspension: Sendable {
 
   public var watchesAllChildren: Bool = false
 
+  /// The first end of the waits that have a countdown. `due_wall` covers the others (since 13).
+  public var countdown: Countdown {
+    get {_countdown ?? Countdown()}
+    set {_countdown = newValue}
+  }
+  /// Returns true if `countdown` has been explicitly set.
+  public var hasCountdown: Bool {self._countdown != nil}
+  /// Clears the value of `countdown`. Subsequent reads from it will return its default value.
+  public mutating func clearCountdown() {self._countdown = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _countdown: Countdown? = nil
 }
 
 public nonisolated struct MessageRecord: Sendable {
@@ -204,7 +228,7 @@ nonisolated extension WaitOutcomeCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WaitRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topics\0\u{1}children\0\u{3}is_for_any_child\0\u{3}due_wall\0\u{3}child_count\0\u{3}outcome_code\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topics\0\u{1}children\0\u{3}is_for_any_child\0\u{3}due_wall\0\u{3}child_count\0\u{3}outcome_code\0\u{2}\u{4}countdown\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -218,12 +242,17 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.dueWall) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.childCount) }()
       case 6: try { try decoder.decodeSingularEnumField(value: &self.outcomeCode) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._countdown) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.topics.isEmpty {
       try visitor.visitRepeatedStringField(value: self.topics, fieldNumber: 1)
     }
@@ -242,6 +271,9 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.outcomeCode != .undecided {
       try visitor.visitSingularEnumField(value: self.outcomeCode, fieldNumber: 6)
     }
+    try { if let v = self._countdown {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -252,6 +284,7 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.dueWall != rhs.dueWall {return false}
     if lhs.childCount != rhs.childCount {return false}
     if lhs.outcomeCode != rhs.outcomeCode {return false}
+    if lhs._countdown != rhs._countdown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -259,7 +292,7 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension Suspension: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Suspension"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}names\0\u{1}topics\0\u{3}due_wall\0\u{3}watched_children\0\u{3}watches_all_children\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}names\0\u{1}topics\0\u{3}due_wall\0\u{3}watched_children\0\u{3}watches_all_children\0\u{2}\u{4}countdown\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -273,12 +306,17 @@ nonisolated extension Suspension: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.dueWall) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.watchedChildren) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.watchesAllChildren) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._countdown) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.step != 0 {
       try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 1)
     }
@@ -297,6 +335,9 @@ nonisolated extension Suspension: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.watchesAllChildren != false {
       try visitor.visitSingularBoolField(value: self.watchesAllChildren, fieldNumber: 6)
     }
+    try { if let v = self._countdown {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -307,6 +348,7 @@ nonisolated extension Suspension: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.dueWall != rhs.dueWall {return false}
     if lhs.watchedChildren != rhs.watchedChildren {return false}
     if lhs.watchesAllChildren != rhs.watchesAllChildren {return false}
+    if lhs._countdown != rhs._countdown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

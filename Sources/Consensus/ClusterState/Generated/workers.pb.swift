@@ -726,55 +726,65 @@ public nonisolated struct ApprovalRequested: Sendable {
 }
 
 /// Stores a wait as a pending checkpoint, unless the name has a wait or content already (since 12).
-public nonisolated struct WaitRequested: Sendable {
+public nonisolated struct WaitRequested: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var holder: StepHolder {
-    get {_holder ?? StepHolder()}
-    set {_holder = newValue}
+    get {_storage._holder ?? StepHolder()}
+    set {_uniqueStorage()._holder = newValue}
   }
   /// Returns true if `holder` has been explicitly set.
-  public var hasHolder: Bool {self._holder != nil}
+  public var hasHolder: Bool {_storage._holder != nil}
   /// Clears the value of `holder`. Subsequent reads from it will return its default value.
-  public mutating func clearHolder() {self._holder = nil}
+  public mutating func clearHolder() {_uniqueStorage()._holder = nil}
 
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  public var call: String = String()
+  public var call: String {
+    get {_storage._call}
+    set {_uniqueStorage()._call = newValue}
+  }
 
-  public var startedWall: UInt64 = 0
+  public var startedWall: UInt64 {
+    get {_storage._startedWall}
+    set {_uniqueStorage()._startedWall = newValue}
+  }
 
   public var wait: WaitRecord {
-    get {_wait ?? WaitRecord()}
-    set {_wait = newValue}
+    get {_storage._wait ?? WaitRecord()}
+    set {_uniqueStorage()._wait = newValue}
   }
   /// Returns true if `wait` has been explicitly set.
-  public var hasWait: Bool {self._wait != nil}
+  public var hasWait: Bool {_storage._wait != nil}
   /// Clears the value of `wait`. Subsequent reads from it will return its default value.
-  public mutating func clearWait() {self._wait = nil}
+  public mutating func clearWait() {_uniqueStorage()._wait = nil}
 
   /// Replaces `wait.due_wall`, counted from this entry.
   public var timeoutMilliseconds: UInt64 {
-    get {_timeoutMilliseconds ?? 0}
-    set {_timeoutMilliseconds = newValue}
+    get {_storage._timeoutMilliseconds ?? 0}
+    set {_uniqueStorage()._timeoutMilliseconds = newValue}
   }
   /// Returns true if `timeoutMilliseconds` has been explicitly set.
-  public var hasTimeoutMilliseconds: Bool {self._timeoutMilliseconds != nil}
+  public var hasTimeoutMilliseconds: Bool {_storage._timeoutMilliseconds != nil}
   /// Clears the value of `timeoutMilliseconds`. Subsequent reads from it will return its default value.
-  public mutating func clearTimeoutMilliseconds() {self._timeoutMilliseconds = nil}
+  public mutating func clearTimeoutMilliseconds() {_uniqueStorage()._timeoutMilliseconds = nil}
 
   /// If the wait is ready, its outcome becomes the checkpoint's value.
-  public var takesOutcome: Bool = false
+  public var takesOutcome: Bool {
+    get {_storage._takesOutcome}
+    set {_uniqueStorage()._takesOutcome = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _holder: StepHolder? = nil
-  fileprivate var _wait: WaitRecord? = nil
-  fileprivate var _timeoutMilliseconds: UInt64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Ends a lease until one of these waits is ready (since 12).
@@ -1922,61 +1932,109 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
   public static let protoMessageName: String = _protobuf_package + ".WaitRequested"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0")
 
+  fileprivate class _StorageClass {
+    var _holder: StepHolder? = nil
+    var _name: String = String()
+    var _call: String = String()
+    var _startedWall: UInt64 = 0
+    var _wait: WaitRecord? = nil
+    var _timeoutMilliseconds: UInt64? = nil
+    var _takesOutcome: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _holder = source._holder
+      _name = source._name
+      _call = source._call
+      _startedWall = source._startedWall
+      _wait = source._wait
+      _timeoutMilliseconds = source._timeoutMilliseconds
+      _takesOutcome = source._takesOutcome
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.call) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._wait) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self._timeoutMilliseconds) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.takesOutcome) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._holder) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._call) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._startedWall) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._wait) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._timeoutMilliseconds) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._takesOutcome) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._holder {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
-    }
-    if !self.call.isEmpty {
-      try visitor.visitSingularStringField(value: self.call, fieldNumber: 3)
-    }
-    if self.startedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 4)
-    }
-    try { if let v = self._wait {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._timeoutMilliseconds {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
-    } }()
-    if self.takesOutcome != false {
-      try visitor.visitSingularBoolField(value: self.takesOutcome, fieldNumber: 7)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._holder {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._call.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._call, fieldNumber: 3)
+      }
+      if _storage._startedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._startedWall, fieldNumber: 4)
+      }
+      try { if let v = _storage._wait {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._timeoutMilliseconds {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+      } }()
+      if _storage._takesOutcome != false {
+        try visitor.visitSingularBoolField(value: _storage._takesOutcome, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: WaitRequested, rhs: WaitRequested) -> Bool {
-    if lhs._holder != rhs._holder {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.call != rhs.call {return false}
-    if lhs.startedWall != rhs.startedWall {return false}
-    if lhs._wait != rhs._wait {return false}
-    if lhs._timeoutMilliseconds != rhs._timeoutMilliseconds {return false}
-    if lhs.takesOutcome != rhs.takesOutcome {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._holder != rhs_storage._holder {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._call != rhs_storage._call {return false}
+        if _storage._startedWall != rhs_storage._startedWall {return false}
+        if _storage._wait != rhs_storage._wait {return false}
+        if _storage._timeoutMilliseconds != rhs_storage._timeoutMilliseconds {return false}
+        if _storage._takesOutcome != rhs_storage._takesOutcome {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

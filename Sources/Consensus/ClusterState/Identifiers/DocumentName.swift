@@ -12,6 +12,8 @@ public enum DocumentName {
     public static let tasks: String = "tasks"
     /// The collection and the queue of tasks with `run_at`, by task ID.
     public static let start: String = "start"
+    /// The queue of enabled schedules.
+    public static let schedules = "schedules"
     /// The collection of the document `pause`.
     public static let status: String = "status"
     /// While this document exists, nothing is sent or fired.

@@ -15,23 +15,31 @@ public struct StoredDocument: Sendable {
 extension ClusterState {
     public func document(_ tenant: String, _ collection: String, _ id: String) -> StoredDocument? {
         guard id.utf8.count <= limits.documentNameBytes else { return nil }
-        return tables.documents[documentKey(tenant, collection, id)].map { StoredDocument(id: id, record: $0) }
+        return tables.documents[documentKey(tenant, collection, id)].map {
+            StoredDocument(id: id, record: $0.adjusted(toTotalSetback: totalClockSetback))
+        }
     }
 
     /// Sorted by ID.
     public func documents(_ tenant: String, _ collection: String, prefix: String = "") -> some Sequence<StoredDocument>
     {
         let (start, head) = (documentKey(tenant, collection, prefix), documentKey(tenant, collection, "").bytes.count)
+        let setback = totalClockSetback
         return tables.documents.rows.from(start).lazy.prefix { $0.key.bytes.starts(with: start.bytes) }.map {
-            StoredDocument(id: String(decoding: $0.key.bytes.dropFirst(head), as: UTF8.self), record: $0.value.record)
+            StoredDocument(
+                id: String(decoding: $0.key.bytes.dropFirst(head), as: UTF8.self),
+                record: $0.value.record.adjusted(toTotalSetback: setback))
         }
     }
 
     /// The earliest due first.
     public func documents(_ tenant: String, in queue: String) -> some Sequence<StoredDocument> {
         let (start, table) = (Self.start(of: BytesKey([tenant.utf8, queue.utf8])), tables.documents)
+        let setback = totalClockSetback
         return indexes.documents.queued.from(start).lazy.prefix { $0.queue == start.queue }.compactMap { place in
-            table[place.document].map { StoredDocument(id: place.document.documentName?.id ?? "", record: $0) }
+            table[place.document].map {
+                StoredDocument(id: place.document.documentName?.id ?? "", record: $0.adjusted(toTotalSetback: setback))
+            }
         }
     }
 

@@ -10,9 +10,6 @@ extension ClusterState {
         case cancelled
     }
 
-    /// The clocks drift apart, so the cluster time of a timeout is estimated at most this far ahead.
-    private static let timeoutHorizonMicroseconds: UInt64 = 60_000_000
-
     public var suspendedStepCount: Int { indexes.waits.suspendedSteps }
 
     /// Whether an entry with this wall time would decide the wait.
@@ -32,18 +29,12 @@ extension ClusterState {
         !indexes.waits.descendants.isEmpty && indexes.waits.descendants.tasks(under: key).contains { _ in true }
     }
 
-    var nextTimeout: ClusterTime? {
-        guard let due = indexes.waits.timeouts.first?.key else { return nil }
-        let left = min(due - min(due, position.wallTime), Self.timeoutHorizonMicroseconds)
-        return position.now.adding(milliseconds: (left + 999) / 1_000)
-    }
-
     func outcome(of wait: WaitRecord, _ key: TaskKey, _ record: TaskRecord, atWall wall: UInt64) -> WaitOutcome? {
         if record.status == .cancelling { return .cancelled }
-        let due = wait.dueWall == 0 ? UInt64.max : wait.dueWall
+        let due = dueWall(of: wait)
         // A message that came after the timeout is for the next wait, however late a worker continues this one.
         let messages = wait.topics.compactMap { firstMessage(on: $0, of: key) }.filter {
-            $0.row.message.sentWall <= due
+            $0.row.message.sentWall <= due ?? .max || isStampedAhead($0.row.message)
         }
         if let first = messages.min(by: { $0.row.sequence < $1.row.sequence }) { return .message(first.key, first.row) }
         if wait.isForAnyChild {
@@ -56,7 +47,13 @@ extension ClusterState {
         {
             return .children(first: nil)
         }
-        return wait.dueWall != 0 && wall >= due ? .timeout : nil
+        guard let due, wall >= due else { return nil }
+        return .timeout
+    }
+
+    /// Whether the clock was set back since the message was sent, so that its time cannot be compared with a timeout.
+    private func isStampedAhead(_ message: MessageRecord) -> Bool {
+        tracksClock && message.sentWall > position.wallTime
     }
 
     /// False for the task of another parent too, so that a wait reveals nothing about it.

@@ -60,7 +60,7 @@ struct DocumentIndex: Sendable {
 
     private static func place(of record: DocumentRecord, _ key: BytesKey) -> Place? {
         guard !record.queue.isEmpty, let tenant = key.tenantAndName?.tenant else { return nil }
-        return Place(queue: BytesKey([tenant.utf8, record.queue.utf8]), dueWall: record.dueWall, document: key)
+        return Place(queue: BytesKey([tenant.utf8, record.queue.utf8]), dueWall: record.queueOrder, document: key)
     }
 
     private static func attachment(of record: DocumentRecord, _ key: BytesKey) -> Attachment? {

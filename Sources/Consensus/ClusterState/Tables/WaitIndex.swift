@@ -14,6 +14,12 @@ struct WaitIndex: Sendable {
 
     /// By the wall time of the task's first timeout.
     private(set) var timeouts = OrderedSet<Entry<UInt64>>()
+    /// By the first `dueElapsed` of the task's countdowns.
+    private(set) var countdowns = OrderedSet<Entry<UInt64>>()
+    /// By the first `latestAt` of the task's countdowns.
+    private(set) var countdownLimits = OrderedSet<Entry<UInt64>>()
+    /// By the elapsed time of the task's deadline.
+    private(set) var deadlines = OrderedSet<Entry<UInt64>>()
     /// The unfinished tasks, under each of their ancestors.
     private(set) var descendants = OrderedSet<Entry<TaskKey>>()
     /// Those of `descendants` that have reserved budget.
@@ -25,6 +31,13 @@ struct WaitIndex: Sendable {
     mutating func taskChanged(_ key: TaskKey, from old: TaskRecord?, to new: TaskRecord?) {
         suspendedSteps += (new?.suspensions.count ?? 0) - (old?.suspensions.count ?? 0)
         timeouts.move(key, from: old?.firstTimeoutWall, to: new?.firstTimeoutWall)
+        let before = old?.runningCountdowns ?? []
+        let after = new?.runningCountdowns ?? []
+        if !(before.isEmpty && after.isEmpty) {
+            countdowns.move(key, from: before.map(\.dueElapsed).min(), to: after.map(\.dueElapsed).min())
+            countdownLimits.move(key, from: before.map(\.latestAt).min(), to: after.map(\.latestAt).min())
+        }
+        deadlines.move(key, from: old?.runningDeadline, to: new?.runningDeadline)
         keyHolders.move(key, from: old?.keyPermit(of: key), to: new?.keyPermit(of: key))
         for ancestor in (new ?? old)?.ancestors(of: key) ?? [] {
             descendants.move(
@@ -63,8 +76,20 @@ extension TaskRecord {
 
     var allReservations: [BudgetReservation] { reservations + jobs.flatMap(\.lease.reservations) }
 
+    fileprivate var runningDeadline: UInt64? { deadlineAt == 0 || deadlineElapsed == 0 ? nil : deadlineElapsed }
+
+    private var canTimeOut: Bool {
+        !(suspensions.isEmpty && approvals.isEmpty) && !status.isTerminal && status != .cancelling
+    }
+
+    fileprivate var runningCountdowns: [Countdown] {
+        guard canTimeOut else { return [] }
+        let ofApprovals = approvals.filter { $0.code == .awaited && $0.hasCountdown }.map(\.countdown)
+        return suspensions.filter(\.hasCountdown).map(\.countdown) + ofApprovals
+    }
+
     fileprivate var firstTimeoutWall: UInt64? {
-        guard !(suspensions.isEmpty && approvals.isEmpty), !status.isTerminal, status != .cancelling else { return nil }
+        guard canTimeOut else { return nil }
         let times = suspensions.map(\.dueWall) + approvals.filter { $0.code == .awaited }.map(\.dueWall)
         return times.filter { $0 != 0 }.min()
     }

@@ -42,6 +42,11 @@ struct DeliveryAttempt {
         // After a restore from backup, a pending delivery may have been sent in the part of the log that was lost.
         let isRestored = Revision(rawValue: revision).generation < automation.log.state.generation
         if delivery.status == .sending || isRestored { self.delivery.doubtWall = delivery.doubtWall ?? automation.now }
+        // Times from a clock that was ahead would extend the retries, and hide the write from a look-up.
+        let latest = automation.log.state.clock(atWall: automation.now).latest
+        self.delivery.createdWall = min(delivery.createdWall, latest)
+        self.delivery.startedWall = min(delivery.startedWall, latest)
+        self.delivery.doubtWall = self.delivery.doubtWall.map { min($0, latest) }
     }
 
     mutating func run() async throws(AutomationError) -> Dispatcher.Progress {
@@ -194,7 +199,7 @@ struct DeliveryAttempt {
             lane.closeBreaker(in: &transaction)
         case .stageCompleted(let progress):
             (delivery.progress, delivery.doubtWall, delivery.error, delivery.setbacks) = (progress, nil, nil, 0)
-            due = delivery.createdWall
+            due = min(now, delivery.createdWall)
             lane.closeBreaker(in: &transaction)
         case .failed(let reason):
             (delivery.status, delivery.error) = (.failed, reason)
@@ -210,14 +215,15 @@ struct DeliveryAttempt {
             if case .limited(let seconds) = setback {
                 let delay = seconds.map { Duration.seconds(min(max($0, 1), 86_400)) } ?? backoff()
                 lane.limit(for: delay, from: now, in: &transaction)
-                due = delivery.createdWall
+                due = min(now, delivery.createdWall)
             } else {
                 // A destination that keeps rejecting one delivery may accept the others.
                 let isRejectedAgain = delivery.setbacks > 0 && exchanges.last?.status != nil
                 if lane.isBroken || !isRejectedAgain { lane.countFailure(at: now, in: &transaction) }
                 due = max(notBefore, now.adding(backoff()))
             }
-            if now.since(delivery.startedWall) > Delivery.retryWindow {
+            let window = UInt64(Delivery.retryWindow / .microseconds(1))
+            if delivery.startedWall < automation.log.state.clock(atWall: now).cutoff(age: window) {
                 delivery.status = delivery.doubtWall == nil ? .failed : .uncertain
                 delivery.error = "gave up after 72 hours: \(setback.reason)"
             }

@@ -65,6 +65,7 @@ extension Automation {
             }
             if !schedule.isEnabled || isRetimed || schedule.nextWall == nil {
                 (schedule.nextWall, schedule.isBuffered) = (schedule.isEnabled ? first : nil, false)
+                schedule.bookmark = nil
             }
             return try Schedule.registry.save(schedule, as: schedule.record, replacing: old, in: state)
         }
@@ -111,6 +112,11 @@ extension Automation {
         guard var schedule = document.decoded(Schedule.self), let instant = schedule.nextWall else { return .later }
         let (timing, now) = (try schedule.timing(), now)
         var (transaction, act, outcome, count) = (Transaction(), Act?.none, "missed", 0)
+        if schedule.returnToBookmark(at: now) {
+            transaction.put(schedule.record, in: .schedule, schedule.id, if: .as(document))
+            _ = try await log.commit(transaction)
+            return .now
+        }
         while count < 1_000, let next = schedule.nextWall,
             schedule.misses(next, before: timing.next(after: next), at: now)
         {

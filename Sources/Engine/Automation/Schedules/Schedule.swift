@@ -54,7 +54,7 @@ package struct Schedule: Named {
             default: "latest"),
         Field("catch_up_window_seconds", .integer(10...366 * 86_400), "Older instants never fire.", default: 86_400),
     ]
-    static let queue: String = "schedules"
+    static let queue: String = DocumentName.schedules
     static var registry: Registry<Schedule> { Registry(collection: .schedule, limit: 10_000) }
     /// An instant that is no later than this, as in an election, is not missed.
     private static let tolerance = Duration.seconds(10)
@@ -68,6 +68,7 @@ package struct Schedule: Named {
     var nextWall: Wall?
     /// Whether that instant waits for the previous task to end.
     var isBuffered: Bool = false
+    var bookmark: Bookmark?
     var lastTaskID: String?
     /// The newest first.
     var runs: [Run] = []

@@ -188,8 +188,9 @@ extension Cluster {
     }
 
     private func fireTimers(_ status: ServerStatus, _ state: ClusterState) {
-        guard let due = state.nextTimer, due.microseconds <= status.clusterTimeMicroseconds else { return }
         let moment = status.clusterTimeMicroseconds
+        let wall = server.clock.wallMicroseconds
+        guard state.needsTimersDue(atWall: wall, clusterTime: ClusterTime(microseconds: moment)) else { return }
         // Until the last one has been applied another would only repeat it; then the rest follows at once.
         guard
             pace.mayFire(appliedThrough: state.index, interval: .milliseconds(configuration.limits.repeatMilliseconds))

@@ -107,15 +107,15 @@ extension Cluster {
     // MARK: Leadership
 
     /// A leader that shall drain, or whose log's disk is in trouble, gives the lead to the voter with the most of the log, of those
-    /// that stay and have none.
+    /// that stay and have none. So does one whose clock the majority contradicts.
     func leaveLead(_ status: ServerStatus, _ state: ClusterState) {
-        guard state.shallDrain(identity.node) || status.logTrouble != nil || status.stalledThread == .apply else {
-            return
-        }
+        let mustLeave = state.shallDrain(identity.node) || status.logTrouble != nil || status.stalledThread == .apply
+        let clocks = server.clock.status
+        guard mustLeave || clocks.shouldHandOver else { return }
         let successor = status.peers
             .filter { peer in
                 status.membership.voters.contains(peer.id) && peer.isReachable && !state.shallDrain(peer.id)
-                    && state.node(peer.id)?.hasDiskTrouble != true
+                    && state.node(peer.id)?.hasDiskTrouble != true && (mustLeave || !clocks.skewed.contains(peer.id))
             }
             .max { $0.match < $1.match }
         guard let successor,

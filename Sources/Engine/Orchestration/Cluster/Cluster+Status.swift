@@ -11,7 +11,8 @@ extension Cluster {
         return ClusterStatus(
             name: configuration.name, identity: identity, server: server, links: links,
             members: ClusterMembers(server, links: links, report: reports.latest, limits: configuration.limits),
-            isDraining: isDraining, unreadyReason: unreadyReason(server, isDraining: isDraining))
+            isDraining: isDraining, unreadyReason: unreadyReason(server, isDraining: isDraining),
+            clocks: self.server.clock.status)
     }
 
     /// Ready means: this run is a member in the state, the state is close to the last known commit, a leader was heard lately,

@@ -11,6 +11,7 @@ public struct ClusterStatus: Sendable {
     public var isDraining: Bool
     /// Nil if the node is ready; otherwise why it is not, as a short sentence.
     public var unreadyReason: String?
+    public var clocks = ClockStatus()
 
     public var standing: Standing { server.standing }
     /// A node that was taken out of the cluster's work leads nothing, whatever it was before.

@@ -88,9 +88,9 @@ extension TaskRun {
 
     /// The log says when a task is too late. This one, a little later, is for calls that would outlast it.
     private func deadline(of view: TaskView) -> ContinuousClock.Instant? {
-        guard view.record.deadlineAt > 0 else { return nil }
-        let now = cluster.state.now.microseconds
-        let left = view.record.deadlineAt > now ? view.record.deadlineAt - now : 0
+        let state = cluster.state
+        guard let due = state.deadlineWall(of: view.record) else { return nil }
+        let left = due - min(due, state.wallTimeMicroseconds)
         return .now + .microseconds(Int64(clamping: left)) + Self.deadlineGrace
     }
 

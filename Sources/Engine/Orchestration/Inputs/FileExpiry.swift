@@ -33,7 +33,8 @@ public struct FileExpiry: Sendable {
                     otherUploads().union(cluster.state.uploadsInUse).union(cluster.state.checkpointFilesInUse)
                         .union(baselines)
                 }
-                while !Task.isCancelled, try await files.removeExpired(inUse: inUse) > 0 {}
+                let settled = Int64(clamping: cluster.clockReading.settled)
+                while !Task.isCancelled, try await files.removeExpired(notAfter: settled, inUse: inUse) > 0 {}
             }
             return .sleep(Self.interval)
         }

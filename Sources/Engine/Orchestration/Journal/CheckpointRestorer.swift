@@ -33,7 +33,8 @@ public struct CheckpointRestorer: Sendable {
             // A resumed task still needs its parts, however long PostgreSQL has been down.
             guard cluster.state.restoringCount == 0 else { return .sleep(Self.expiryInterval) }
             guard cluster.state.keepsJournal, let identity = ClusterIdentity(cluster.state) else { return .idle }
-            while !Task.isCancelled, try await store.removeExpiredParts(of: identity) > 0 {}
+            let settled = cluster.clockReading.expiryCutoff(days: UInt32(clamping: policy.resumeDays))
+            while !Task.isCancelled, try await store.removeExpiredParts(atWall: settled, of: identity) > 0 {}
             return .sleep(Self.expiryInterval)
         }
         return [restoring, expiry]

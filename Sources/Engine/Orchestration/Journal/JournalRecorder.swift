@@ -13,6 +13,7 @@ public final class JournalRecorder: Sendable {
     public let policy: JournalPolicy
     /// Nil without PostgreSQL.
     public let store: JournalStore?
+    let clock: @Sendable () -> WallTime
     private let clusterState: @Sendable () -> ClusterState
     private let writer: BufferedWriter<JournalBuffer>
     /// The IDs of messages that are recorded, by a hash of the task and the unredacted message.
@@ -21,10 +22,11 @@ public final class JournalRecorder: Sendable {
 
     public init(
         policy: JournalPolicy, store: JournalStore?, state: @escaping @Sendable () -> ClusterState,
-        registry: MetricsRegistry, logger: Logger
+        registry: MetricsRegistry, logger: Logger, clock: @escaping @Sendable () -> WallTime = { .system() }
     ) {
         self.policy = policy
         self.store = store
+        self.clock = clock
         clusterState = state
         recorded = registry.counter(
             "amas_journal_entries_total", help: "Model calls, tool calls and log lines that this node has recorded.")

@@ -117,7 +117,7 @@ public struct StepJournal: Sendable {
         _ kind: JournalEntry.Kind, name: String, status: String, after duration: Duration,
         more: (inout JSONWriter) -> Void
     ) -> JournalEntry {
-        let end = WallTime.system()
+        let end = recorder.clock()
         let start = WallTime(microsecondsSince1970: end.microsecondsSince1970 - Int64(duration / .microseconds(1)))
         let id = "\(kind.rawValue).\(Hexadecimal.text(UInt64.random(in: .min ... .max)))"
         let summary = JournalEntry.Summary(

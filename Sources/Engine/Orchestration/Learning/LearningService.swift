@@ -81,6 +81,9 @@ public final class LearningService: Sendable {
     }
 
     private static func isCheckpointOld(in state: ClusterState) -> Bool {
-        state.wallTimeMicroseconds >= (state.modelCheckpoint?.storedWall ?? 0) + checkpointAgeMicroseconds
+        let stored = state.modelCheckpoint?.storedWall ?? 0
+        let now = state.wallTimeMicroseconds
+        // The checkpoint is in the future if the clock was ahead.
+        return max(now, stored) - min(now, stored) >= checkpointAgeMicroseconds
     }
 }

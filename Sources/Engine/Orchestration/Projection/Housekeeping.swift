@@ -89,7 +89,7 @@ public struct Housekeeping: Sendable {
         }
         if isDue {
             try await inBatches { cluster async throws(StorageError) in try await expireEvents(of: cluster) }
-            let oldest = Self.time(Settings.cutoff(days: Self.deletionFeedDays, at: Self.now) ?? 0)
+            let oldest = Self.time(cluster.clockReading.cutoff(days: Self.deletionFeedDays) ?? 0)
             while try await maintenance.pruneDeletions(before: oldest, of: identity) > 0, !Task.isCancelled {}
         }
         return .after(state.settings.hasRetention ? Self.interval : ContinuousClock.now.duration(to: next.due))
@@ -109,7 +109,7 @@ public struct Housekeeping: Sendable {
     private func expireTasks(
         after last: inout Maintenance.ExpiredTask?, of identity: ClusterIdentity
     ) async throws(StorageError) -> Int {
-        guard let cutoff = Self.cutoff(cluster.state.tasksExpiredWall, days: cluster.state.settings.taskRetentionDays)
+        guard let cutoff = self.cutoff(cluster.state.tasksExpiredWall, days: cluster.state.settings.taskRetentionDays)
         else { return 0 }
         let found = try await maintenance.expiredTasks(before: cutoff, after: last, of: identity)
         // A strong read, so that a deposed leader does not overlook a task that needs one of these.
@@ -127,7 +127,7 @@ public struct Housekeeping: Sendable {
     }
 
     private func expireEvents(of identity: ClusterIdentity) async throws(StorageError) -> Int {
-        guard let cutoff = Self.cutoff(cluster.state.eventsExpiredWall, days: cluster.state.settings.eventRetentionDays)
+        guard let cutoff = self.cutoff(cluster.state.eventsExpiredWall, days: cluster.state.settings.eventRetentionDays)
         else { return 0 }
         let count = try await maintenance.expireEvents(before: cutoff, of: identity)
         expired.with("events").increment(by: count)
@@ -136,11 +136,9 @@ public struct Housekeeping: Sendable {
 
     /// Never past the logged cutoff, so that no node serves a deleted task from its cache, nor past the current period, so that
     /// a longer one takes effect at once.
-    private static func cutoff(_ logged: UInt64, days: UInt32) -> WallTime? {
-        Settings.cutoff(days: days, at: now).map { time(min($0, logged)) }
+    private func cutoff(_ logged: UInt64, days: UInt32) -> WallTime? {
+        cluster.clockReading.cutoff(days: days).map { Self.time(min($0, logged)) }
     }
-
-    private static var now: UInt64 { UInt64(clamping: WallTime.system().microsecondsSince1970) }
 
     private static func time(_ wall: UInt64) -> WallTime { WallTime(microsecondsSince1970: Int64(clamping: wall)) }
 }

@@ -3,6 +3,7 @@ import FoundationEssentials
 public import Providers
 import Raft
 import SwiftProtobuf
+import Telemetry
 import TextEncoding
 
 /// The words of the log in those of the providers' room, and the other way round.
@@ -32,8 +33,8 @@ extension ClusterState {
             keys: Dictionary(uniqueKeysWithValues: keys))
     }
 
-    func spentToday(_ account: SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD) {
-        let day = WallDay(containing: spendingTime)
+    func spentToday(_ account: SpendingAccount, at now: WallTime) -> (account: MicroUSD, tenant: MicroUSD) {
+        let day = spendingDay(at: now)
         return (
             MicroUSD(
                 clamping: spending(tenant: account.tenant, principal: account.principal)?.microUSD(on: day) ?? 0),
@@ -74,9 +75,9 @@ extension RecordedBreakerPolicy {
 }
 
 extension SpendingReported {
-    init(_ report: SpendingReport, in state: ClusterState) {
+    init(_ report: SpendingReport, in state: ClusterState, at now: WallTime) {
         self.init()
-        let month = report.tenant.hasSuffix(Quota.tenantSuffix) ? CalendarMonth(containing: state.spendingTime) : nil
+        let month = report.tenant.hasSuffix(Quota.tenantSuffix) ? state.spendingMonth(at: now) : nil
         number = report.number
         spending = report.spending.map { principal, spent in
             .with {

@@ -53,8 +53,8 @@ public final class ProviderAgreement: Sendable {
             client: client,
             hooks: .init(
                 outgoing: outgoing, acceptsOpaqueContent: acceptsOpaqueContent,
-                spentToday: { cluster.state.spentToday($0) },
-                used: { cluster.state.used(by: $1, tenant: $0) },
+                spentToday: { cluster.state.spentToday($0, at: cluster.wallTime) },
+                used: { cluster.state.used(by: $1, tenant: $0, at: cluster.wallTime) },
                 notice: { notice in
                     switch notice {
                     case .outcome: signal.yield()
@@ -207,7 +207,8 @@ public final class ProviderAgreement: Sendable {
         for report in router.spendingReports(accountsPerReport: Self.accountsPerReport) {
             do throws(RequestError) {
                 let outcome = try await cluster.propose(
-                    .spendingReported(SpendingReported(report, in: cluster.state)), tenant: report.tenant)
+                    .spendingReported(SpendingReported(report, in: cluster.state, at: cluster.wallTime)),
+                    tenant: report.tenant)
                 // Older members do not know it yet. The log takes reports in their order.
                 if case .rejected = outcome { return }
                 router.settleSpending(report.number)

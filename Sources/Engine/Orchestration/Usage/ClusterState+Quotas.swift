@@ -3,7 +3,7 @@ import FoundationEssentials
 import JSON
 public import Providers
 import SwiftProtobuf
-import Telemetry
+public import Telemetry
 
 /// Quotas are documents. Their usage is counted in the spending table, in one row for each holder and month.
 extension ClusterState {
@@ -43,22 +43,28 @@ extension ClusterState {
         return .documentsChanged(.with { $0.changes = [change] })
     }
 
-    public func used(by holder: Quota.Holder, tenant: String) -> Quota.Used {
-        let now = spendingTime
-        let month = CalendarMonth(containing: now)
+    public func used(by holder: Quota.Holder, tenant: String, at now: WallTime) -> Quota.Used {
+        let month = spendingMonth(at: now)
         var used = Quota.Used()
         used.month = month.number
         guard let record = spending(tenant: tenant + Quota.tenantSuffix, principal: month.row(of: holder.id)) else {
             return used
         }
-        used.today = MicroUSD(Int64(clamping: record.microUSD(on: WallDay(containing: now))))
+        used.today = MicroUSD(Int64(clamping: record.microUSD(on: spendingDay(at: now))))
         used.thisMonth = MicroUSD(Int64(clamping: record.totalMicroUsd))
         used.tokens = Int(clamping: record.inputTokens &+ record.outputTokens)
         return used
     }
 
     /// The log's time stands still while all calls are refused, and a new day must begin nevertheless.
-    var spendingTime: UInt64 { max(wallTimeMicroseconds, UInt64(clamping: WallTime.system().microsecondsSince1970)) }
+    func spendingDay(at now: WallTime) -> WallDay {
+        WallDay(containing: clock(atWall: UInt64(clamping: now.microsecondsSince1970)).latest)
+    }
+
+    /// Each month has its own rows, which a correction cannot merge. So the month ignores a jump until it has settled.
+    func spendingMonth(at now: WallTime) -> CalendarMonth {
+        CalendarMonth(containing: clock(atWall: UInt64(clamping: now.microsecondsSince1970)).steady)
+    }
 }
 
 /// A month in UTC.

@@ -16,7 +16,7 @@ public struct UsageRecorder: Sendable {
     /// - Parameter store: nil without PostgreSQL.
     public init(
         router: ProviderRouter, store: UsageStore?, bufferCalls: Int, state: @escaping @Sendable () -> ClusterState,
-        registry: MetricsRegistry, logger: Logger
+        clock: @escaping @Sendable () -> WallTime, registry: MetricsRegistry, logger: Logger
     ) {
         self.store = store
         self.state = state
@@ -34,7 +34,12 @@ public struct UsageRecorder: Sendable {
             "amas_usage_buffered_calls", help: "Model calls that this node has not written to the usage ledger yet.",
             sampledBy: { Double(writer.read(\.count)) })
         guard store != nil else { return }
-        router.observeUsage { record in writer.add { $0.add(record) } }
+        router.observeUsage { record in
+            // The router knows only the system clock, and retention deletes by this time.
+            var stamped = record
+            stamped.ended = clock()
+            writer.add { [stamped] in $0.add(stamped) }
+        }
     }
 
     /// Writes until it is cancelled, and then once more.

@@ -19,12 +19,12 @@ extension LeasedStep {
         guard let current = token.job(in: state), !state.isRevoked(current) else { throw staleLease }
         let stored = state.checkpoint(name, of: key, step: token.step)
         let row = stored ?? CheckpointRecord()
-        let due = row.wait.dueWall
+        let due = state.dueWall(of: row.wait)
         let now = max(wallTime, state.wallTimeMicroseconds)
         return WaitStatus(
             row: row, revision: current.task.revision, isPending: stored == nil || row.details.contentCode == .pending,
             isReady: state.isReady(row.wait, of: current.task, atWall: now),
-            millisecondsLeft: due == 0 ? nil : (due - min(due, now) + 999) / 1_000)
+            millisecondsLeft: due.map { ($0 - min($0, now) + 999) / 1_000 })
     }
 
     /// A detached child may have its parent's concurrency key, but then it starts only after the parent has finished.

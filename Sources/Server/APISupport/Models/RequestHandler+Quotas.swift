@@ -40,7 +40,9 @@ extension RequestHandler {
             quota.limits = quota.limits.intersection(old.limits)
             quota.predecessors = Set(quota.predecessors + old.predecessors + [id]).subtracting([successor]).sorted()
             guard quota.predecessors.count > Self.idlePredecessors else { return }
-            quota.predecessors.removeAll { $0 != id && state.used(by: .key($0), tenant: call.tenant).tokens == 0 }
+            quota.predecessors.removeAll {
+                $0 != id && state.used(by: .key($0), tenant: call.tenant, at: clock()).tokens == 0
+            }
         }
     }
 

@@ -49,7 +49,7 @@ package struct WaitingReason: Equatable {
         } else if !awaited.isEmpty {
             let steps = awaited.map { task.spec.steps[Int($0.step)].id }.joined(separator: ", ")
             (kind, message) = (.approval, "Waiting for approval of \(awaited.count == 1 ? "step" : "steps") \(steps).")
-            until = awaited.map(\.dueWall).filter { $0 != 0 }.min().map { WallTime(unsigned: $0) }
+            until = awaited.compactMap { state.dueWall(of: $0) }.min().map { WallTime(unsigned: $0) }
         } else if let job = record.jobs.first(where: { !$0.hasLease }) {
             if job.resumeAt != 0 {
                 (kind, message) = (.retry, "Backing off before attempt \(job.claims + 1).")
@@ -75,7 +75,7 @@ package struct WaitingReason: Equatable {
                 kind = .delay
                 message = "Waiting for the end of a delay."
             }
-            until = suspension.dueWall == 0 ? nil : WallTime(unsigned: suspension.dueWall)
+            until = state.dueWall(of: suspension).map { WallTime(unsigned: $0) }
         } else if task.status != .pending {
             return nil
         } else if record.isRestoring {

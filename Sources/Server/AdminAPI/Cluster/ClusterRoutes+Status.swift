@@ -37,12 +37,13 @@ extension ClusterRoutes {
             json.field(
                 "waits_for", changing.lazy.compactMap { self.obstacle(of: $0) }.first ?? cluster.membershipObstacle)
             json.name("alarms")
-            json.array(of: alarms(of: members.members, state)) { json, alarm in
+            json.array(of: alarms(in: status, state)) { json, alarm in
                 json.object {
                     $0.field("alarm", alarm.name)
                     $0.field("member", cluster.name(of: alarm.member))
                 }
             }
+            json.field("clock", object: { state.clock.write(to: &$0, status.clocks) })
             json.name("next_cursor")
             json.null()
             json.field("indices", object: { status.server.writeIndices(to: &$0, state) })
@@ -53,12 +54,15 @@ extension ClusterRoutes {
         return answer
     }
 
-    private func alarms(of members: [MemberStatus], _ state: ClusterState) -> [(name: String, member: NodeID)] {
+    private func alarms(in status: ClusterStatus, _ state: ClusterState) -> [(name: String, member: NodeID)] {
         let differing = cluster.dissenters
-        return members.flatMap { member in
-            (state.node(member.id)?.hasDiskTrouble == true ? [("log_disk", member.id)] : [])
-                + (differing.contains(member.id) ? [("state_differs", member.id)] : [])
+        var alarms: [(name: String, member: NodeID)] = []
+        for member in status.members.members.map(\.id) {
+            if state.node(member)?.hasDiskTrouble == true { alarms.append(("log_disk", member)) }
+            if differing.contains(member) { alarms.append(("state_differs", member)) }
+            if status.clocks.skewed.contains(member) { alarms.append(("clock_skew", member)) }
         }
+        return alarms
     }
 
     /// One line of the members, joined from what is seen of it, this node's link to it, and the state.
@@ -86,10 +90,24 @@ extension ClusterRoutes {
             json.field("used_slots", view?.usedSlots)
             json.field("match_index", member.match?.rawValue)
             json.field("lag_entries", member.lagEntries)
+            json.name("clock_skew_seconds")
+            if let skew = status.clocks.skewMicroseconds[member.id] {
+                json.number(Double(skew / 1_000) / 1_000)
+            } else {
+                json.null()
+            }
             json.field("last_contact_seconds", decimal: member.millisecondsSinceContact, digits: 3)
             json.field(
                 "round_trip_seconds", decimal: roundTrip.map { UInt64(max(0, $0.nanoseconds / 1000)) }, digits: 6)
         }
+    }
+}
+
+extension ClockReading {
+    fileprivate func write(to json: inout JSONWriter, _ clocks: ClockStatus) {
+        json.field("majority_agrees", clocks.hasMajority)
+        json.field("unsettled_jump_seconds", Int64((Double(unsettledJump) / 1e6).rounded()))
+        json.field("deletion_lag_seconds", (wall - settled) / 1_000_000)
     }
 }
 

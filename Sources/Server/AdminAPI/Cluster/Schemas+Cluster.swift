@@ -27,8 +27,13 @@ extension Schemas {
             "type": "array", "items": integer, "description": "Members that have not reached their target role.",
         ],
         "waits_for": nullable(string), "alarms": list(of: record(["alarm": string, "member": string])),
+        "clock": clusterClock,
         "indices": ["type": "object"], "state_hash": string,
         "tasks": ["type": "object", "additionalProperties": integer],
+    ])
+
+    private static let clusterClock = record([
+        "majority_agrees": boolean, "unsettled_jump_seconds": integer, "deletion_lag_seconds": integer,
     ])
 
     private static let newMemberFields: [String: JSONValue] = [
@@ -81,6 +86,7 @@ extension Schemas {
         "peer_address": nullable(string), "http_address": nullable(string), "version": nullable(string),
         "machine_version_max": nullable(integer), "boot_id": nullable(integer), "slots": nullable(integer),
         "used_slots": nullable(integer), "match_index": nullable(integer), "lag_entries": nullable(integer),
+        "clock_skew_seconds": nullable(number),
         "last_contact_seconds": nullable(number), "round_trip_seconds": nullable(number),
     ])
 }

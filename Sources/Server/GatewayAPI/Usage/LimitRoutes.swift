@@ -161,7 +161,7 @@ package struct LimitRoutes: RouteGroup, RequestHandler {
         json.field("tokens_per_minute", quota.limits.tokensPerMinute)
         json.name("models")
         if let models = quota.limits.models { json.array(of: models) { $0.string($1) } } else { json.null() }
-        let used = quota.counted.map { state.used(by: $0, tenant: call.tenant) }
+        let used = quota.counted.map { state.used(by: $0, tenant: call.tenant, at: clock()) }
         field("spent_today_usd", used.reduce(MicroUSD.zero) { $0 + $1.today })
         field("spent_this_month_usd", used.reduce(MicroUSD.zero) { $0 + $1.thisMonth })
     }

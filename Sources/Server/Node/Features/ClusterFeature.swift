@@ -8,5 +8,6 @@ struct ClusterFeature: NodeFeature {
 
     init(_ settings: NoSettings, on node: NodeParts, api: BaseAPI) {
         routeGroups = [ClusterRoutes(api.context, catalog: node.agents.catalog)]
+        ClockMetrics.register(node.cluster, in: node.registry)
     }
 }

@@ -31,7 +31,6 @@ struct UsageSettings: SettingGroup {
 struct UsageFeature: NodeFeature {
     private static let cleanupInterval = Duration.seconds(600)
     private static let samplingInterval = Duration.seconds(1)
-    private static let dayMicroseconds: Int64 = 86_400_000_000
 
     let routeGroups: [any RouteGroup]
     let duties: [LeaderDuty]
@@ -43,7 +42,7 @@ struct UsageFeature: NodeFeature {
         let store = node.stores?.history.usage
         let recorder = UsageRecorder(
             router: router, store: store, bufferCalls: settings.bufferCalls, state: { cluster.state },
-            registry: node.registry, logger: node.logger)
+            clock: { cluster.wallTime }, registry: node.registry, logger: node.logger)
         let sampling = BackgroundService(from: .beforeListening) {
             while !Task.isCancelled {
                 let tenant = Cluster.defaultTenant
@@ -79,8 +78,7 @@ struct UsageFeature: NodeFeature {
             guard let store, cluster.state.keepsUsage, let identity = ClusterIdentity(cluster.state) else {
                 return .idle
             }
-            var cutoff = WallTime.system()
-            cutoff.microsecondsSince1970 -= Int64(days) * dayMicroseconds
+            let cutoff = WallTime(unsigned: cluster.clockReading.cutoff(days: UInt32(clamping: days)) ?? 0)
             try await store.removeCalls(before: cutoff, of: identity)
             return .sleep(cleanupInterval)
         }

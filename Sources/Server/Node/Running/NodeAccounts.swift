@@ -23,7 +23,7 @@ struct NodeAccounts {
         let key = try configuration.readOperatorKey()
         let log = ClusterAccessLog(cluster)
         let trail = AuditTrail(log: log, logger: logger)
-        let clock: @Sendable () -> UInt64 = { UInt64(max(0, WallTime.system().microsecondsSince1970)) }
+        let clock: @Sendable () -> UInt64 = { UInt64(max(0, cluster.wallTime.microsecondsSince1970)) }
         let identityProvider = configuration.accessServers.identityProvider.map {
             IdentityProvider(
                 $0, client: client, file: "\(configuration.dataFolder)/identity-provider.json", clock: clock,

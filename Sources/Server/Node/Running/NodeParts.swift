@@ -69,8 +69,8 @@ final class NodeParts: Sendable {
             configuration, cluster: cluster, journal: policy, objects: objects, registry: registry, logger: logger)
         self.stores = stores
         journal = JournalRecorder(
-            policy: policy, store: stores?.history.journal, state: { cluster.state }, registry: registry, logger: logger
-        )
+            policy: policy, store: stores?.history.journal, state: { cluster.state }, registry: registry,
+            logger: logger, clock: { cluster.wallTime })
 
         let caching = configuration[CacheSettings.self]
         redis = try CommandFailure.reporting {
@@ -80,13 +80,13 @@ final class NodeParts: Sendable {
         providers.router.shareResponses(through: cache) { [id = configuration.clusterID] in id }
 
         let disk = DiskFiles(directory: "\(configuration.dataFolder)/files") { cluster.state.members.count <= 1 }
-        files = FileStore(stores?.files ?? disk, limits: configuration.inputs.files)
+        files = FileStore(stores?.files ?? disk, limits: configuration.inputs.files) { cluster.lifetimeStart }
         accounts = try NodeAccounts(configuration, cluster: cluster, client: egress, logger: logger)
         automation = Automation(
             log: ClusterAutomationLog(cluster), vault: vault, client: egress,
             owners: Owners(accounts: accounts.access, policy: accounts.policy),
             publicURL: configuration.integrations.publicURL, usesProxy: configuration.integrations.usesProxy,
-            registry: registry, logger: logger)
+            registry: registry, logger: logger, clock: { cluster.wallTime })
         mcp = MCPServers(
             configured: configuration[MCPSettings.self].servers, client: egress, vault: vault,
             tenant: Cluster.defaultTenant, version: Version.number, registry: registry)
@@ -123,7 +123,8 @@ final class NodeParts: Sendable {
     func makeAPI() -> BaseAPI {
         let context = APIContext(
             configuration.api, cluster: cluster, access: accounts.access, trail: accounts.trail,
-            policy: accounts.policy, registry: registry, tracer: traces.tracer, logger: logger)
+            policy: accounts.policy, registry: registry, tracer: traces.tracer,
+            clock: { [cluster] in cluster.wallTime }, logger: logger)
         var services = APIServices(
             accounts: accounts.access, catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
             automation: automation)

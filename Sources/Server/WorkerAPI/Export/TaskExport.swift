@@ -50,7 +50,7 @@ struct TaskExport: Sendable {
     }
 
     private func head(of job: JobView) async throws -> [UInt8] {
-        var document = JobDocument(job, lease: nil, in: state, tasks)
+        var document = JobDocument(job, lease: nil, in: state)
         try await document.load(in: state, tasks, values, within: nil)
         let approvals = try await StepApprovals(of: job, in: state)
         return Self.openObject { json in

@@ -120,9 +120,9 @@ extension AccessControl {
     private func noteUse(of key: CredentialView) {
         let now = clock()
         let interval = configuration.keyUseSeconds * 1_000_000
-        guard now >= key.record.spec.key.usedWall + interval, keyUses.begin(key.id, at: now, every: interval) else {
-            return
-        }
+        guard !now.isWithin(interval, of: key.record.spec.key.usedWall),
+            keyUses.begin(key.id, at: now, every: interval)
+        else { return }
         let command = CredentialPut.with {
             $0.id = key.id
             $0.observedRevision = key.record.revision

@@ -16,7 +16,7 @@ final class KeyUses: Sendable {
     /// True if the caller shall note it now, and then say `end`.
     func begin(_ id: String, at now: UInt64, every microseconds: UInt64) -> Bool {
         state.withLock { state in
-            guard state.underWay < Self.underWayLimit, now >= (state.notedAt[id] ?? 0) + microseconds else {
+            guard state.underWay < Self.underWayLimit, !now.isWithin(microseconds, of: state.notedAt[id] ?? 0) else {
                 return false
             }
             if state.notedAt.count >= Self.remembered { state.notedAt = [:] }

@@ -14,8 +14,8 @@ extension AccessControl {
         try await catchUp()
         let state = log.state
         guard let login = state.credential(tenant: tenant, id: id) else { throw .refused(.invalid) }
-        let begun = min(login.record.createdWall, state.wallTimeMicroseconds)
-        guard state.wallTimeMicroseconds - begun <= configuration.freshLoginSeconds * 1_000_000 else {
+        let tooOld = configuration.freshLoginSeconds * 1_000_000 + 1
+        guard state.wallTimeMicroseconds.isWithin(tooOld, of: login.record.createdWall) else {
             throw .loginTooOld(limitSeconds: configuration.freshLoginSeconds)
         }
     }

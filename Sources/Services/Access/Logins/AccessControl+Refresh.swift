@@ -23,7 +23,7 @@ extension AccessControl {
                 return try tokens(for: user, next)
             }
             if KeyedHash.areEqual(token.digest, [UInt8](spec.previousSha256)),
-                clock() <= spec.refreshedWall + configuration.repeatedRefreshSeconds * 1_000_000
+                clock().isWithin(configuration.repeatedRefreshSeconds * 1_000_000 + 1, of: spec.refreshedWall)
             {
                 return try tokens(for: user, token.next(salt: [UInt8](spec.salt)))
             }
@@ -42,7 +42,14 @@ extension AccessControl {
     /// Nil if another request was faster.
     private func replace(_ token: RefreshToken, of login: CredentialView) async throws(AccessFailure) -> RefreshToken? {
         let now = clock()
-        let end = max(now, login.record.createdWall + configuration.loginSeconds * 1_000_000)
+        let begun = login.record.createdWall
+        let limit = begun + configuration.loginSeconds * 1_000_000
+        let logged = log.state.wallTimeMicroseconds
+        // A refusal changes nothing, so the login works again if the clock is at fault and gets corrected.
+        guard logged < limit, begun <= logged + configuration.clockLeewaySeconds * 1_000_000 else {
+            throw .refused(.invalid)
+        }
+        let end = max(now, limit)
         let salt = [UInt8].random(count: 32)
         let next = token.next(salt: salt)
         let command = CredentialPut.with {

@@ -23,7 +23,10 @@ final class FailureCounts: Sendable {
     /// Nil if the source may try now.
     func secondsToWait(_ source: String, at now: UInt64) -> UInt64? {
         counts.withLock { counts in
-            guard let count = counts[source], count.failures >= limit, count.endsAt > now else { return nil }
+            guard var count = counts[source], count.failures >= limit, count.endsAt > now else { return nil }
+            // A clock that was set back must not extend the lockout.
+            count.endsAt = min(count.endsAt, now + microseconds)
+            counts[source] = count
             return (count.endsAt - now) / 1_000_000 + 1
         }
     }

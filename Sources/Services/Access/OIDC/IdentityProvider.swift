@@ -70,7 +70,7 @@ public final class IdentityProvider: Sendable {
     func run() async {
         while !Task.isCancelled {
             let readAt = state.withLock { $0.published?.documents.readAt } ?? 0
-            if clock() >= readAt + Self.freshMicroseconds { _ = read() }
+            if !clock().isWithin(Self.freshMicroseconds, of: readAt) { _ = read() }
             try? await Task.sleep(for: Self.checkInterval)
         }
     }
@@ -78,7 +78,7 @@ public final class IdentityProvider: Sendable {
     /// What it has published; nil if nobody knows, or that was too long ago.
     var published: Published? {
         let known = state.withLock { $0.published }
-        return known.flatMap { clock() < $0.documents.readAt + Self.longestMicroseconds ? $0 : nil }
+        return known.flatMap { clock().isWithin(Self.longestMicroseconds, of: $0.documents.readAt) ? $0 : nil }
     }
 
     /// Reads again what it publishes, once for all who wait for it. Nil: that was done a moment ago.
@@ -86,7 +86,8 @@ public final class IdentityProvider: Sendable {
         let now = clock()
         return state.withLock { state in
             if let reading = state.reading { return reading }
-            guard now >= state.mayReadAt else { return nil }
+            let wasSetBack = state.mayReadAt > now + 2 * Self.pauseMicroseconds
+            guard now >= state.mayReadAt || wasSetBack else { return nil }
             let reading = Task { await self.readDocuments() }
             state.reading = reading
             return reading

@@ -71,7 +71,7 @@ final class TokenSigner: Sendable {
     /// Publishes a key if it is time for one. What does not succeed is repeated with the next check.
     func renew() async {
         let now = clock()
-        if let key = current.withLock({ $0 }), now < key.madeAt + keySeconds * 1_000_000 / 2,
+        if let key = current.withLock({ $0 }), now.isWithin(keySeconds * 1_000_000 / 2, of: key.madeAt),
             log.state.credential(tenant: tenant, id: key.id) != nil
         {
             return

@@ -22,6 +22,15 @@ public struct Demand: Archived {
             if period > Int(newest) - sums.count { sums[period % sums.count] += usage }
         }
 
+        /// Tolerates one period, which a small skew between two leaders can explain.
+        mutating func forget(after period: Int) {
+            guard Int(newest) > period + 1 else { return }
+            for future in max(period + 1, Int(newest) - sums.count + 1)...Int(newest) {
+                sums[future % sums.count] = .zero
+            }
+            newest = UInt32(period)
+        }
+
         mutating func raise(to other: Series) {
             for period in max(0, Int(other.newest) - sums.count + 1)...Int(other.newest)
             where other[period].x > self[period].x {

@@ -12,5 +12,5 @@ public struct UsageRecord: Sendable {
     public let usage: TokenUsage?
     public let cost: MicroUSD
     public let latency: Duration
-    public let ended = WallTime.system()
+    public var ended = WallTime.system()
 }

@@ -80,9 +80,12 @@ public struct FileStore: Sendable {
     }
 
     /// Removes one batch of expired files, and restarts the lifetime of those in use.
+    /// - Parameter limit: a file that expires after this wall time stays, whatever the store's clock says.
     /// - Returns: how many were removed.
-    public func removeExpired(inUse: () -> Set<String>) async throws(FileStoreError) -> Int {
-        let now = time(in: .zero)
+    public func removeExpired(
+        notAfter limit: Int64 = .max, inUse: () -> Set<String>
+    ) async throws(FileStoreError) -> Int {
+        let now = min(limit, time(in: .zero))
         let expired = try await call { backend throws(StorageError) in
             try await backend.expired(at: now, limit: Self.removalBatch)
         }

@@ -132,14 +132,15 @@ public struct JournalStore: Sendable {
     }
 
     /// Deletes the parts of some tasks that can no longer be resumed, and returns how many parts.
-    public func removeExpiredParts(of cluster: ClusterIdentity) async throws(StorageError) -> Int {
+    public func removeExpiredParts(atWall wall: UInt64, of cluster: ClusterIdentity) async throws(StorageError) -> Int {
         var sql = BoundSQL()
         let isOurs = cluster.ownsDatabase(&sql)
+        let time = "least(now(), \(sql.bind(.timestamptz(WallTime(stored: wall))))::timestamptz)"
         // The hour lets a resume finish that was accepted just in time.
         let statement = PostgresStatement(
             """
-            DELETE FROM task_resumes WHERE \(isOurs) AND expires_at < now() AND (tenant, task_id) IN (
-                SELECT tenant, task_id FROM task_resumes WHERE expires_at < now() - interval '1 hour'
+            DELETE FROM task_resumes WHERE \(isOurs) AND expires_at < \(time) AND (tenant, task_id) IN (
+                SELECT tenant, task_id FROM task_resumes WHERE expires_at < \(time) - interval '1 hour'
                 ORDER BY expires_at LIMIT \(Self.expiryBatch))
             RETURNING part
             """, sql.values)

@@ -73,6 +73,7 @@ final class Monitor {
             let isFirst = try stateMachineSafety.check(process, entry, applied, committed)
             guard isFirst else { return }
             try sessionOnce.check(applied)
+            if world.hasClockFaults { try ClockSafety.check(process.machine, after: applied, in: world) }
             if world.options.workload.hasWorkers, let mark = try leaseFencing.check(entry, applied) { world.marks.hit(mark) }
             if let session = applied.session { world.workload.applied(session, applied.sequence, at: applied.index) }
             if applied.events.contains(where: { $0.kind == .taskCompleted }) { world.marks.hit(.taskCompleted) }

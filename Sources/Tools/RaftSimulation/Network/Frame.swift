@@ -1,3 +1,4 @@
+import Clocks
 import Raft
 
 /// What travels between nodes: Raft's messages, and beside them what `RaftServer` sends (`RaftServer.FrameKind`).
@@ -12,12 +13,13 @@ enum Frame {
     case readAnswer(UInt64, LogIndex)
     case snapshotChunk(SnapshotChunk)
     case snapshotReceipt(LogPosition, length: Int)
+    case clock(ClockProbe)
 
     /// Raft bears any message twice. What else `RaftServer` sends rests on connections, which repeat nothing: a proposal that
     /// came twice could be refused the second time, and the proposer told that it had no effect.
     var mayBeDuplicated: Bool {
         switch self {
-        case .raft, .readRequest, .readAnswer, .snapshotChunk, .snapshotReceipt: true
+        case .raft, .readRequest, .readAnswer, .snapshotChunk, .snapshotReceipt, .clock: true
         case .proposals, .proposalRefused: false
         }
     }
@@ -26,7 +28,7 @@ enum Frame {
     var isBulk: Bool {
         switch self {
         case .snapshotChunk: true
-        case .raft, .proposals, .proposalRefused, .readRequest, .readAnswer, .snapshotReceipt: false
+        case .raft, .proposals, .proposalRefused, .readRequest, .readAnswer, .snapshotReceipt, .clock: false
         }
     }
 }

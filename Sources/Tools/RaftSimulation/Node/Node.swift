@@ -32,6 +32,8 @@ final class Node {
     var diskStalledUntil: UInt64 = 0
     /// Its clock runs this many millionths fast.
     var clockDrift = 0
+    /// Its wall clock is this many microseconds ahead of the true time.
+    var wallClockError: Int64 = 0
     /// A fault has damaged what its disk had synced: it may refuse to start, and has no part in the core.
     var isDamaged = false
     /// A restart is planned.

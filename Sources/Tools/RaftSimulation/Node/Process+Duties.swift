@@ -10,6 +10,7 @@ extension Process {
         failProposals { $0.deadline <= now }
         failReads { $0 <= now }
         watchMajority(now)
+        compareClocks()
         if raft.standing.leader != nil {
             forwardOrPropose(
                 proposals.toSubmit(now: now, onlyOverdue: true, after: world.options.node.resubmitAfter))
@@ -91,13 +92,17 @@ extension Process {
     }
 
     private func lead(_ now: UInt64) {
-        let time = clockBase.time + (now - clockBase.local)
-        if let due = machine.nextTimer, due.microseconds <= time {
+        let (time, wall) = readStamps()
+        if machine.needsTimersDue(atWall: wall, clusterTime: ClusterTime(microseconds: time)) {
             var timers = TimersDue()
             timers.timeMicroseconds = time
             proposeOutsideSession(.timersDue(timers))
         }
         persist()
+        guard isAlive, raft.standing.role == .leader else { return }
+        proposeTimedWork()
+        guard isAlive, raft.standing.role == .leader else { return }
+        handOverIfOutvoted()
         guard isAlive, raft.standing.role == .leader else { return }
         raiseVersion()
         guard isAlive, raft.standing.role == .leader else { return }

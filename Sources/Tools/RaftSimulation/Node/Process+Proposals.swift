@@ -161,13 +161,13 @@ extension Process {
 
     /// The times are stamped here, in the order of the log.
     private func append(_ groups: [GatheredProposals]) {
-        let time = clockBase.time + (localTime - clockBase.local)
+        let (time, wall) = readStamps()
         var batch: [Proposal] = []
         var from: [ProposalOrigin] = []
         for group in groups {
             for unstamped in group.proposals {
                 var bytes = unstamped
-                Envelope.stamp(&bytes, clusterTimeMicroseconds: time, wallTimeMicroseconds: world.wallTime)
+                Envelope.stamp(&bytes, clusterTimeMicroseconds: time, wallTimeMicroseconds: wall)
                 from.append(
                     ProposalOrigin(
                         peer: group.peer, boot: BootID(bytes[...].littleEndian(at: 32)),

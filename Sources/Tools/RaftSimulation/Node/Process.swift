@@ -1,3 +1,4 @@
+import Clocks
 import ClusterState
 import Raft
 import WriteAheadLog
@@ -53,7 +54,12 @@ final class Process {
     var origins: [ProposalOrigin] = []
     /// The greatest cluster time in the log, and where the leader's clock goes on from.
     var greatestClusterTime: UInt64
-    var clockBase: (time: UInt64, local: UInt64) = (0, 0)
+    var clusterClock = ClusterClock(continuing: 0, now: 0, wallMicroseconds: 0)
+
+    // Process+Clocks
+    var agreement: ClockAgreement
+    var majorityTime = MajorityTime()
+    var nextHandover: UInt64 = 0
 
     // Process+Reads
     var reads = PendingReads()
@@ -94,6 +100,10 @@ final class Process {
             guard entry.kind == .command else { return time }
             return max(time, Envelope.clusterTimeMicroseconds(of: entry.data) ?? 0)
         }
+        let lastCommand = restored.entries.last { $0.kind == .command }.flatMap { try? Envelope(decoding: $0.data) }
+        agreement = ClockAgreement(
+            node: node.id, loggedWall: lastCommand?.wallTimeMicroseconds ?? recovery.machine.now.microseconds,
+            at: LocalTime(monotonic: world.monotonicOrigin(at: world.now), wall: world.wallClock(of: node)))
         // Numbers of an earlier process must not be taken for this one's: its answers speak of an earlier moment.
         reads.number = boot.rawValue << 40
     }
@@ -199,7 +209,7 @@ final class Process {
         if standing.role == .leader {
             world.marks.hit(.leaderElected)
             world.leaderWasElected(self)
-            clockBase = (max(greatestClusterTime, world.wallTime), localTime)
+            restartClusterClock()
         } else {
             streams = Array(repeating: nil, count: streams.count)
         }
@@ -225,6 +235,7 @@ final class Process {
         case .readRequest(let number): startRead(RemoteRead(token: 0, peer: peer, number: number))
         case .readAnswer(let number, let index):
             if index == .zero { reads.refused(number) } else { answerReaders(number, index) }
+        case .clock(let probe): receiveProbe(probe, from: peer)
         case .snapshotChunk(let chunk): receiveChunk(chunk, from: peer)
         case .snapshotReceipt(let position, let length): receivedReceipt(position, length: length, from: peer)
         }
@@ -233,6 +244,7 @@ final class Process {
     func linkChanged(_ peer: NodeID, isUp: Bool, isTold: Bool = true) {
         isReachable[Int(peer.rawValue) - 1] = isUp
         if isUp {
+            probeClock(of: peer)
             step(.linkUp(peer))
             if isAlive, raft.standing.leader == peer { resubmit() }
         } else if isTold {

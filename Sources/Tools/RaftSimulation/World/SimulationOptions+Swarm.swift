@@ -23,6 +23,7 @@ extension SimulationOptions {
         let newest = ClusterState.supportedMachineVersion
         options.node.oldestVersion = random.pick([newest, newest, UInt32(random.number(1...Int(newest)))])
         options.workload.hasWorkers = random.chance(perMille: 250)
+        options.faults.clockJump = random.pick([0, 0, 0, 10, 40])
         return options
     }
 

@@ -53,6 +53,8 @@ struct FaultOptions {
     var swizzle = 0
     var linkFlap = 0
     var transfer = 0
+    /// The wall clock of one node or of all nodes jumps, or is corrected.
+    var clockJump = 0
     /// A change of who takes part.
     var reconfiguration = 0
     /// The members change by the commands of an operator, which the leader carries out, and not by what any leader is asked for.

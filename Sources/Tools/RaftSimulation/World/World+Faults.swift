@@ -29,6 +29,7 @@ extension World {
         drawNodeFault()
         drawLinkFault()
         drawDiskFault()
+        drawClockFault()
     }
 
     private func anyNode() -> Node { random.faults.pick(nodes) }

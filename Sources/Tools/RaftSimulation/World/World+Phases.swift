@@ -26,6 +26,7 @@ extension World {
         run(for: 1_000_000)
         workload.end()
         isDisturbed = false
+        correctClocks()
         if membersChange {
             // Only when a change that is under way is over is there one kind of quorum to draw.
             healAll()
@@ -39,6 +40,7 @@ extension World {
         let sound = nodes.filter { !$0.isDamaged || $0.process != nil }
         if sound.count > nodes.count / 2 {
             mustServe("healed cluster") { self.members.filter { !$0.isDamaged || $0.process != nil } }
+            checkClocksAfterCorrection()
         } else {
             // Beyond the atlas: it need not serve, and must not lie.
             run(for: bound)
@@ -50,7 +52,7 @@ extension World {
 
     /// Virtual time within which a cluster without faults must do what is asked, which begins with what a start applies again, and
     /// with what a member that missed everything gets, one entry a round trip where they are sent so.
-    private var bound: UInt64 {
+    var bound: UInt64 {
         let settings = options.settings
         let oldest = nodes.map(\.durable.snapshot.index).min() ?? .zero
         let entries = UInt64(monitor.committed.count) - min(UInt64(monitor.committed.count), oldest.rawValue)
@@ -118,7 +120,7 @@ extension World {
 
     // MARK: Liveness
 
-    private func mustSettle(_ phase: String, among members: () -> [Node]) {
+    func mustSettle(_ phase: String, among members: () -> [Node]) {
         let settled = run(for: bound) { pendingReason(among: members()) == nil }
         if !settled, violation == nil {
             fail(

@@ -74,6 +74,7 @@ final class World {
         for node in nodes { format(node) }
     }
 
+    /// The true time, which only the checks know.
     var wallTime: UInt64 { Self.epochMicroseconds + now }
 
     /// Ends the run. The first violation counts.

@@ -67,6 +67,9 @@ enum Invariants {
             "job counts", kept.jobs.counts.elementsEqual(right.jobs.counts) { $0.key == $1.key && $0.value == $1.value }
         )
         compare("job resumptions", kept.timers.jobResumptions.elementsEqual(right.timers.jobResumptions))
+        compare("countdowns", kept.waits.countdowns.elementsEqual(right.waits.countdowns))
+        compare("countdown limits", kept.waits.countdownLimits.elementsEqual(right.waits.countdownLimits))
+        compare("elapsed deadlines", kept.waits.deadlines.elementsEqual(right.waits.deadlines))
         compare("timeouts", kept.waits.timeouts.elementsEqual(right.waits.timeouts))
         compare("descendants", kept.waits.descendants.elementsEqual(right.waits.descendants))
         compare("reserving", kept.waits.reserving.elementsEqual(right.waits.reserving))

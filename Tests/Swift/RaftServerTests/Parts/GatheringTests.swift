@@ -96,7 +96,7 @@ private final class LoneLeader: Sendable {
                     start: start, mailbox: mailbox, ports: ports, limits: limits,
                     logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
                     reads: PendingReads(limits: limits, boot: BootID(1)), store: store,
-                    status: PublishedStatus()
+                    status: PublishedStatus(), agreedClock: AgreedClock(node: NodeID(1), loggedWall: 0)
                 ).run()
             }
         }
