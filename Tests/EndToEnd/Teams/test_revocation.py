@@ -139,7 +139,7 @@ def test_work_that_needs_a_revoked_secret_stays_held_until_that_is_stored_again(
     alice.submit(auto_execute=False, **task)
     alice.api("POST", "/schedules", {"name": name, "cron": "@yearly", "task": task})
     cluster.api("DELETE", f"/users/{alice.name}")
-    reassign = ("POST", f"/users/{alice.name}/work/reassign", {"to": colleague.name})
+    reassign = ("POST", f"/users/{alice.name}/work/reassign", {"to": colleague.name, "accept_callbacks": True})
     assert len(cluster.api(*reassign)["skipped"]) == 2
     assert "was deleted" in cluster.api("GET", f"/secrets/{name}")["revoked_reason"]
     cluster.api("PUT", f"/secrets/{name}", secret)

@@ -195,7 +195,9 @@ extension TaskSubmission {
             return try await read(in: seen)
         } catch {
             guard error.dependsOnState else { throw error }
-            let fresh = try await newest()
+            guard let fresh = try? await cluster.read(.strong) else {
+                throw Problem(.noQuorum, "the task cannot be checked until a majority of the voters is reachable")
+            }
             guard fresh.revision > seen.revision else { throw error }
             return try await read(in: fresh)
         }

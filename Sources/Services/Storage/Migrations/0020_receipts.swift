@@ -1,7 +1,7 @@
 import Postgres
 
 extension StorageSchema {
-    /// Records which of the nodes' direct writes the database has, and which it has lost.
+    /// Records which of the nodes' direct writes the database has, and which it has lost. Indexes reassigned tasks.
     static let receipts = PostgresMigration(
         number: 20, name: "receipts",
         sql: #"""
@@ -25,5 +25,8 @@ extension StorageSchema {
                 detected_at timestamptz NOT NULL DEFAULT now(),
                 PRIMARY KEY (writer, kind, first_number)
             );
+
+            CREATE INDEX tasks_by_assignee ON tasks (tenant, (execution_metadata ->> 'assignee'))
+                WHERE execution_metadata ->> 'assignee' IS NOT NULL;
             """#)
 }
