@@ -142,6 +142,10 @@ struct DeletionTests {
                 while counts.last != 0 { counts.append(try await batch()) }
                 return counts
             }
+            let firstPage = try await maintenance.expiredTasks(before: first, of: cluster)
+            let nextPage = try await maintenance.expiredTasks(before: first, after: firstPage.last, of: cluster)
+            #expect(nextPage.count == 1)
+            #expect(Set((firstPage + nextPage).map(\.key)).count == Maintenance.expiryBatch + 1)
             func expireTasks() async throws -> Int {
                 let tasks = try await maintenance.expiredTasks(before: first, of: cluster).map(\.key)
                 return try await maintenance.expire(

@@ -1,0 +1,90 @@
+"""PostgreSQL fails over to a streaming replica that lags."""
+
+from harness import NODES, eventually
+from harness.replica import lost_in_failover
+from recovery import REWRITE_MEGABYTES, Agent, await_row, await_stored, large_value, metric
+
+CONTENT = [
+    "SELECT * FROM task_journal ORDER BY task_id, started_at, entry_id",
+    "SELECT * FROM usage_calls ORDER BY call_id",
+    "SELECT * FROM usage_rollups ORDER BY span_seconds, summary, starts_at, series",
+    "SELECT * FROM files WHERE sha256 IS NOT NULL ORDER BY file_id",
+    "SELECT reader, task_id FROM notifications_read ORDER BY task_id",
+    "SELECT task_id, part FROM task_resumes ORDER BY task_id, part",
+]
+
+
+def test_everything_is_written_again_exactly_once(cluster):
+    agents = first, second, third = [Agent(cluster, node) for node in NODES]
+    value = large_value()
+    running = first.start()
+    first.log_and_call_model(running)
+    deleted_uploads = [first.upload(b"the replica has this")]
+
+    with lost_in_failover(cluster):
+        first.work("checkpoint", running, name="large", value=value)
+        built_in = cluster.submit("it has checkpoints only while it runs", parameters={"code": "eval(input())\n"})
+        cluster.wait_for(built_in)
+        await_row(cluster, f"usage_calls WHERE task_id = '{built_in}'")
+        jobs = [agent.start() for agent in agents]
+        for agent, job in zip(agents, jobs, strict=True):
+            agent.log_and_call_model(job)
+            agent.work("checkpoint", job, name="small", value=1)
+            agent.work("complete", job, result=value)
+        deleted_task = second.run(value)
+        third.api("DELETE", f"/tasks/{deleted_task}")
+        upload = second.upload(b"kept")
+        deleted_uploads.append(third.upload(b"another node deletes this"))
+        for deleted in deleted_uploads:
+            first.api("DELETE", f"/uploads/{deleted}")
+        failed = third.start()
+        third.work("checkpoint", failed, name="large", value=value)
+        third.work("complete", failed, error={"message": "it can be resumed", "retry": False})
+        await_stored(cluster, failed["task_id"])
+        await_row(cluster, f"task_journal WHERE task_id = '{failed['task_id']}' AND kind = 'supplement'")
+        notification = first.api("GET", "/notifications")["notifications"][0]
+        first.api("POST", f"/notifications/{notification['notification_id']}/read")
+        before = {query: cluster.psql("-c", query) for query in CONTENT}
+        assert all(before.values())
+        calls = first.api("GET", "/usage")["totals"]["calls"]
+
+    assert first.when_available("POST", "/work/value", {"lease": running["lease"], "name": "large"}).json == value
+    for query, rows in before.items():
+        eventually(lambda query=query, rows=rows: cluster.psql("-c", query) == rows, query)
+    for job in jobs:
+        assert second.when_available("GET", f"/tasks/{job['task_id']}/data").json == value
+        journal = second.api("GET", f"/tasks/{job['task_id']}/journal")
+        assert journal["complete"]
+        assert {entry["kind"] for entry in journal["entries"]} >= {"attempt", "checkpoint", "log", "model_call"}
+    assert [one["upload_id"] for one in first.api("GET", "/uploads")["uploads"]] == [upload]
+    report = first.api("GET", "/usage")
+    assert (report["totals"]["calls"], report["complete"]) == (calls, True)
+    eventually(lambda: metric(cluster, "postgres_rewritten_total", "model_calls") == calls - 1, "the counters")
+    assert metric(cluster, "postgres_lost_total") == metric(cluster, "projection_losses_total") == 0
+
+
+def test_what_no_node_still_has_is_marked_and_counted(cluster, agent):
+    restarted = Agent(cluster, "node3")
+    with lost_in_failover(cluster):
+        job = restarted.start()
+        restarted.log_and_call_model(job)
+        restarted.work("complete", job, result=1)
+        agent.log_and_call_model(agent.start())
+        too_large = agent.run(large_value(REWRITE_MEGABYTES))
+        run_again = agent.run(1)
+        await_stored(cluster, run_again)
+        cluster.script("kill", "node3", "TERM")
+        cluster.script("start", "node3")
+        agent.api("POST", f"/tasks/{run_again}/execute")
+
+    assert agent.when_available("GET", f"/tasks/{too_large}/data").status == 410
+    for kind in "value_parts", "journal_entries", "model_calls":
+        eventually(lambda kind=kind: metric(cluster, "postgres_lost_total", kind), f"the lost {kind}")
+    # The large value has not displaced the other node's ledger row.
+    await_row(cluster, f"usage_series WHERE agent = '{agent.name}'")
+    assert metric(cluster, "postgres_lost_total", "model_calls") == 1
+    assert not agent.api("GET", f"/tasks/{job['task_id']}/journal")["complete"]
+    assert not agent.api("GET", "/usage")["complete"]
+    created = agent.api("GET", f"/tasks/{job['task_id']}")["created_at"]
+    assert agent.api("GET", f"/usage?to={created}")["complete"]
+    await_row(cluster, f"task_journal WHERE task_id = '{run_again}' AND kind = 'gap'")
