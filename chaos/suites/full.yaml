@@ -38,4 +38,5 @@ drills:
   - ../drills/staggered-crashes.yaml
   - ../drills/stall-all.yaml
   - ../drills/wiped-disk.yaml
+  - ../drills/wrong-clock.yaml
   - ../drills/steady-chaos.yaml

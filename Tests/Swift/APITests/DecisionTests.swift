@@ -74,11 +74,11 @@ struct DeadLetterTests {
         cluster.raiseVersion()
         try await TestNode.run(cluster: cluster) { node async throws in
             for _ in 0..<2 {
-                let body = #"{"title":"late","task_type":"code_analysis","target":".","deadline_seconds":0.001}"#
+                let body = #"{"title":"late","task_type":"code_analysis","target":".","deadline_seconds":0.05}"#
                 #expect(try await node.post("/api/v1/tasks", body).status == 201)
             }
-            cluster.apply(.timersDue(.with { $0.timeMicroseconds = 1_800_000_000_000_000 }))
-            cluster.apply(.timersDue(.with { $0.timeMicroseconds = 1_800_000_000_000_000 }))
+            // Each command takes a millisecond.
+            for _ in 0..<50 { cluster.apply(.timersDue(.with { $0.timeMicroseconds = 1_800_000_000_000_000 })) }
             let list = try await node.get("/api/v1/dead-letters?limit=1")
             #expect(list.json["total"]?.integer == 2 && list.headers["link"]?.contains("cursor=") == true)
             let letter = try #require(list.json["dead_letters"]?.array?.first)

@@ -362,6 +362,11 @@ export interface Schemas {
       "member": string;
     }>;
     "changing": Array<number>;
+    "clock": {
+      "deletion_lag_seconds": number;
+      "majority_agrees": boolean;
+      "unsettled_jump_seconds": number;
+    };
     "cluster_id": string | null;
     "failure_tolerance": number;
     "generation": number;
@@ -372,6 +377,7 @@ export interface Schemas {
     "members": Array<{
       "availability": string | null;
       "boot_id": number | null;
+      "clock_skew_seconds": number | null;
       "http_address": string | null;
       "lag_entries": number | null;
       "last_contact_seconds": number | null;

@@ -14,6 +14,14 @@ import { count, duration, none, percent, plural, sentence, sum, words } from "..
 type Cluster = Schemas["Cluster"];
 type Member = Cluster["members"][number];
 
+const reportedJumpSeconds = 60;
+
+function skew(seconds: number | null): string {
+  if (seconds === null) return none;
+  if (Math.abs(seconds) < 0.5) return "in sync";
+  return `${duration(Math.abs(seconds))} ${seconds > 0 ? "ahead" : "behind"}`;
+}
+
 export function System(): ReactElement {
   const { may } = useAccount();
   const cluster = useResource("cluster", () => api("GET /api/v1/cluster", {}), { channel: "cluster", pollSeconds: 2 });
@@ -38,6 +46,7 @@ export function System(): ReactElement {
 function Members({ cluster }: { cluster: Cluster }): ReactElement {
   const { may } = useAccount();
   const { members, tasks } = cluster;
+  const jump = cluster.clock.unsettled_jump_seconds;
   const voters = members.filter((member) => member.role === "voter");
   const slots = sum(members, (member) => (member.status === "available" ? member.slots : 0));
   return (
@@ -47,6 +56,12 @@ function Members({ cluster }: { cluster: Cluster }): ReactElement {
           Alarm on {member}: {words(alarm)}.
         </Notice>
       ))}
+      {Math.abs(jump) > reportedJumpSeconds && (
+        <Notice>
+          The cluster's clock jumped {duration(Math.abs(jump))} {jump > 0 ? "forward" : "back"}. If the time is wrong,
+          correct it: retention follows a jump after 24 hours.
+        </Notice>
+      )}
       {cluster.waits_for && <Notice>A membership change is waiting: {sentence(cluster.waits_for)}</Notice>}
       <Stats>
         <Stat label="Leader" value={cluster.leader ?? "none"} note={`term ${cluster.term}`} />
@@ -89,6 +104,7 @@ function Members({ cluster }: { cluster: Cluster }): ReactElement {
             },
             { header: "Log lag", kind: "number", cell: (member) => count(member.lag_entries) },
             { header: "Last contact", kind: "number", cell: (member) => duration(member.last_contact_seconds) },
+            { header: "Clock", kind: "number", cell: (member) => skew(member.clock_skew_seconds) },
             may("cluster:admin") &&
               cluster.has_quorum && {
                 header: "Actions",

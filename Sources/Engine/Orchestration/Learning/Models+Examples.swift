@@ -33,6 +33,7 @@ extension Models {
             (result.timedOut, result.quality) = (example.kindCode == .timedOut, score)
             result.costUSD = Double(example.costMicroUsd) / 1e6
             learn(features, result)
+            demand.forget(after: max(example.recordedWall, example.arrivedWall) / 1_000_000)
             demand.add(
                 arrival: example.arrivedWall / 1_000_000, tasks: example.step == 0 ? 1 : 0, slotSeconds: result.seconds,
                 tokens: Double(example.tokens), costUSD: result.costUSD)

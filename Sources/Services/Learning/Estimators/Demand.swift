@@ -25,9 +25,7 @@ public struct Demand: Archived {
         /// Tolerates one period, which a small skew between two leaders can explain.
         mutating func forget(after period: Int) {
             guard Int(newest) > period + 1 else { return }
-            for future in max(period + 1, Int(newest) - sums.count + 1)...Int(newest) {
-                sums[future % sums.count] = .zero
-            }
+            for future in max(period + 1, Int(newest) - sums.count + 1)...Int(newest) { sums[future % sums.count] = .zero }
             newest = UInt32(period)
         }
 
@@ -62,6 +60,13 @@ public struct Demand: Archived {
         firstMinute = min(firstMinute, minute)
         minutes.add(usage, in: Int(minute))
         hours.add(usage, in: Int(minute / 60))
+    }
+
+    /// Drops what a clock that was ahead has put after this time, in seconds since 1970. It would displace the present.
+    public mutating func forget(after now: UInt64) {
+        let minute = Int(UInt32(clamping: now / 60))
+        minutes.forget(after: minute)
+        hours.forget(after: minute / 60)
     }
 
     /// Takes the other's periods where it has seen more tasks.

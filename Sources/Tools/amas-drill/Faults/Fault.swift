@@ -25,7 +25,7 @@ enum FaultCatalogue {
     static let all: [any Fault.Type] = [
         Kill.self, Pause.self, Restart.self, Upgrade.self, CrashAt.self, Deadlock.self, StaggeredCrash.self,
         Partition.self, Ring.self, Flap.self, Impair.self,
-        PowerLoss.self, DiskFull.self, SlowSync.self, SyncError.self, DamageLog.self, ClockJump.self,
+        PowerLoss.self, DiskFull.self, SlowSync.self, SyncError.self, DamageLog.self, ClockJump.self, WrongClock.self,
         PostgresDown.self, PostgresFailover.self, PostgresSlow.self, PostgresReadOnly.self, CollectorDown.self,
         ProviderFault.self, TripBreaker.self,
         TransferLeadership.self, ReplaceMember.self, Wipe.self,

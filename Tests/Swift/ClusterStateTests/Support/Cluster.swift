@@ -8,6 +8,8 @@ struct Cluster {
     var term = Term(1)
     /// Cluster microseconds of the next entry.
     var time: UInt64 = 1_000_000_000_000
+    /// How far the wall time of the next entry is ahead of its cluster time.
+    var wallOffset: Int64 = 7
     private var nextSequence: UInt64 = 1
     let session = Envelope.Session(node: NodeID(1), boot: BootID(1))
 
@@ -61,7 +63,8 @@ struct Cluster {
 
     func stamped(_ encoded: [UInt8]) -> [UInt8] {
         var bytes = encoded
-        Envelope.stamp(&bytes, clusterTimeMicroseconds: time, wallTimeMicroseconds: time + 7)
+        let wall = time &+ UInt64(truncatingIfNeeded: wallOffset)
+        Envelope.stamp(&bytes, clusterTimeMicroseconds: time, wallTimeMicroseconds: wall)
         return bytes
     }
 
