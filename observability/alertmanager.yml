@@ -19,11 +19,17 @@ receivers:
 # An alert for a cause suppresses the alerts for its symptoms.
 inhibit_rules:
   - source_matchers: ['alertname =~ "AmasDown|AmasNoLeader"']
-    target_matchers: ['alertname =~ "Amas(MemberDown|FailureToleranceZero|ProposalsFailing|OutboxStuck|TaskBacklog|.*BudgetBurn.*)"']
+    target_matchers: ['alertname =~ "Amas(MemberDown|FailureToleranceZero|ProposalsFailing|OutboxStuck|TaskBacklog|QueueBacklog|.*BudgetBurn.*)"']
     equal: [job]
   - source_matchers: [alertname = AmasErrorBudgetBurnFast]
     target_matchers: ['alertname =~ "AmasErrorBudgetBurn(Medium|Slow|Drip)"']
     equal: [job]
   - source_matchers: [alertname = AmasNoProviderUsable]
     target_matchers: [alertname = AmasProviderBreakerOpen]
+    equal: [job]
+  - source_matchers: ['alertname =~ "AmasQueueWithoutWorker|AmasStepsUnclaimable"']
+    target_matchers: [alertname = AmasQueueBacklog]
+    equal: [job, queue]
+  - source_matchers: [alertname = AmasObjectStoreDown]
+    target_matchers: [alertname = AmasObjectsNotDeleted]
     equal: [job]

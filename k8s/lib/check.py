@@ -77,6 +77,22 @@ def check_backup_alert(objects):
     print("✓ a backup that does not succeed raises its alert")
 
 
+def check_worker_scaling(objects):
+    """Three nodes report the same steps, of which only the queued and running ones of the target's version count."""
+    scaler = yaml.safe_load((FOLDER / "examples/worker-scaling.yaml").read_text())
+    target = named(objects, "Deployment", at(scaler, "spec.scaleTargetRef.name"))
+    own = at(target, "spec.selector.matchLabels")["app.kubernetes.io/version"]
+    steps = [(own, "queued", 40), (own, "running", 16), (own, "waiting", 900), ("other", "queued", 70)]
+    selector = 'amas_queue_version_steps{{job="amas/amas", queue="billing", instance="{}", version="{}", state="{}"}}'
+    series = [{"series": selector.format(node, version, state), "values": str(count)}
+              for node in "abc" for version, state, count in steps]
+    query = {"expr": at(scaler, "spec.triggers.0.metadata.query"), "exp_samples": [{"labels": "{}", "value": 56}]}
+    with tempfile.NamedTemporaryFile("w") as file:
+        yaml.safe_dump({"tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [query]}]}, file)
+        subprocess.run(["promtool", "test", "rules", file.name], stdout=subprocess.DEVNULL, check=True)
+    print("✓ the query that scales workers counts each queued and running step of their version once")
+
+
 def check_stores(rendered):
     """Nodes get the address of Redis or Neo4j exactly where that store runs."""
     for variant, objects in rendered.items():
@@ -113,6 +129,7 @@ def main():
     print(f"✓ {len(faults)} injected faults are detected")
     check_stores(rendered)
     check_backup_alert(rendered["prod"])
+    check_worker_scaling(rendered["prod with workers"])
 
 
 main()

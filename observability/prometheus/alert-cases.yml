@@ -86,6 +86,14 @@ AmasVersionWithoutWorker:
   amas_queue_version_workers{queue="billing", version="v0"}: "0+0"
   amas_queue_version_steps{queue="billing", state="waiting"}: "3+0"
   amas_queue_version_workers{queue="billing"}: "0+0"
+AmasStepsUnclaimable:
+  amas_queue_unclaimable_steps{queue="billing"}: ["0 2 2 2 2 0+0", "2+0"]
+  amas_queue_workers{queue="billing"}: "1+0"
+  amas_queue_unclaimable_steps{queue="abandoned"}: "3+0"
+  amas_queue_workers{queue="abandoned"}: "0+0"
+AmasQueueBacklog:
+  amas_queue_oldest_step_age_seconds{queue="billing"}: ["590+0", "0+50"]
+  amas_queue_oldest_step_age_seconds{queue="billing", instance="node2"}: "0+60"
 AmasReplayDiverged:
   amas_replay_divergences_total{queue="billing", outcome="failed"}: ["0+0", "_ _ 1+0"]
 AmasPredictionModelsUnhealthy:
@@ -127,6 +135,9 @@ AmasOutboxStuck:
   amas_outbox_oldest_age_seconds: ["500+0", "0+60"]
 AmasPostgresLostHistory:
   amas_projection_losses_total: ["0+0", "0 0 1+0"]
+AmasJournalDropped:
+  amas_journal_dropped_total: ["5+0", "0+5"]
+  amas_journal_dropped_checkpoints_total: "5+0"
 AmasUsageDropped:
   amas_usage_dropped_total: ["5+0", "0+5"]
 AmasPostgresPoolSaturated:
@@ -137,6 +148,8 @@ AmasPostgresSlow:
   db_client_operation_duration_seconds_bucket{le="+Inf"}: "0+100"
 AmasObjectStoreDown:
   amas_object_store_failing: ["0 0 0 0 0 1 1 0+0", "1+0"]
+AmasObjectsNotDeleted:
+  amas_object_store_failed_deletions_total: ["0 0 16+0", "0+1"]
 AmasRedisDown:
   amas_cache_redis_breaker_open: ["0 0 0 0 0 1 1 0+0", "1+0"]
 AmasEventLagHigh:

@@ -252,6 +252,25 @@ groups:
           summary: "{{ $value }} steps of the queue {{ $labels.queue }} need version {{ $labels.version }}, which has no worker."
           runbook: observability/runbooks.md#amasversionwithoutworker
           dashboard: /d/amas-tasks
+      - alert: AmasStepsUnclaimable
+        expr: |
+          min by (job, queue) (amas_queue_unclaimable_steps) > 0
+          and max by (job, queue) (amas_queue_workers) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The queue {{ $labels.queue }} has workers, but none can take {{ $value }} of its steps."
+          runbook: observability/runbooks.md#amasstepsunclaimable
+          dashboard: /d/amas-tasks
+      - alert: AmasQueueBacklog
+        # A node that is cut off still sees steps that have been claimed since.
+        expr: min by (job, queue) (amas_queue_oldest_step_age_seconds) > 600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A step has waited {{ $value | humanizeDuration }} for a worker of the queue {{ $labels.queue }}."
+          runbook: observability/runbooks.md#amasqueuebacklog
+          dashboard: /d/amas-tasks
       - alert: AmasReplayDiverged
         # A queue's series begins with its first divergence, which increase() does not count.
         expr: |
@@ -404,6 +423,15 @@ groups:
           summary: "PostgreSQL lost task history that must be restored from a dump."
           runbook: observability/runbooks.md#amaspostgreslosthistory
           dashboard: /d/amas-data
+      - alert: AmasJournalDropped
+        expr: |
+          sum by (job, instance) (increase(amas_journal_dropped_total[1h])) > 0
+          or sum by (job, instance) (increase(amas_journal_dropped_checkpoints_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Node {{ $labels.instance }} has dropped entries of task journals."
+          runbook: observability/runbooks.md#amasjournaldropped
+          dashboard: /d/amas-tasks
       - alert: AmasUsageDropped
         expr: sum by (job, instance) (increase(amas_usage_dropped_total[1h])) > 0
         labels: {severity: ticket}
@@ -434,6 +462,15 @@ groups:
         annotations:
           summary: "At least one node cannot use the object store most of the time."
           runbook: observability/runbooks.md#amasobjectstoredown
+          dashboard: /d/amas-data
+      - alert: AmasObjectsNotDeleted
+        # A refused deletion is repeated every ten minutes.
+        expr: sum by (job) (increase(amas_object_store_failed_deletions_total[15m])) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "The bytes of deleted files stay in the object store."
+          runbook: observability/runbooks.md#amasobjectsnotdeleted
           dashboard: /d/amas-data
       - alert: AmasRedisDown
         expr: max by (job) (avg_over_time(amas_cache_redis_breaker_open[5m])) > 0.5
