@@ -321,9 +321,29 @@ def test_a_removed_call_does_not_leave_its_value_to_a_later_one(deployment, call
     else:
         run.resume()
     assert deployment.has_diverged
+    run.resume()
+    assert deployment.has_diverged
     deployment.deploy(agent, "1")
     run.resume()
     assert run.result() == ["welcome", "invoice"]
+
+
+@pytest.mark.parametrize("kept", [[], ["receipt"]])
+@pytest.mark.parametrize("between", ["pack", "receive more"])
+def test_after_new_work_a_call_with_the_name_of_a_removed_one_runs(deployment, kept, between):
+    def agent(ctx):
+        for text in kept + (["welcome"] if ctx.version == "1" else []):
+            ctx.step("mail", deployment.effects.append, text)
+        deployment.script("receive go", between)(ctx)
+        ctx.step("mail", deployment.effects.append, "invoice")
+        ctx.receive("end")
+
+    run = deployment.start(agent)
+    deployment.deploy(agent, "2")
+    for topic in "go", "more", "end":
+        run.send(topic, 1)
+    mails = [effect for effect in deployment.effects if effect != "pack"]
+    assert (run.status, mails) == ("completed", [*kept, "welcome", "invoice"])
 
 
 def test_a_call_can_declare_that_its_arguments_may_change(deployment):

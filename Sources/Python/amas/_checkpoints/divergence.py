@@ -117,6 +117,13 @@ class Guard:
         if isinstance(divergence := self._attempt.suspension, Diverged):
             # Any other suspension lets the running checkpoints make further calls.
             self._attempt.suspend(divergence)
+        if not call.entry and not self._attempt.lease.is_dry:
+            self.path.last_version = self.version
+
+    def follows_new_work(self, call: Call) -> bool:
+        """Once this version has gone beyond the stored path, what it has not reached counts as removed."""
+        is_by_name = call.options.may_change or _is_in_run(call.branch)
+        return self.is_strict and self.path.last_version == self.version and not is_by_name
 
     def check_new_call(
         self, call: Call, may_wait: bool, takes_message: bool = False, ends_attempt: bool = False
@@ -167,6 +174,8 @@ class Guard:
         if mark and mark.identity and self._is_from_other_version(mark) and self._may_be_other_call(call, mark):
             problem = describe_change(call, mark.identity, mark.describe())
             self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
+        if mark and (mark.notes.is_inherited or self._is_from_other_version(mark)):
+            call.identity = call.identity._replace(notes=call.identity.notes._replace(is_inherited=True))
 
     def check_subject(self, call: Call) -> None:
         """For an approval without details, whose subject is all that a user has seen."""

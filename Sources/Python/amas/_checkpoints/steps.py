@@ -138,6 +138,7 @@ class Steps:
                 with self._attempt.lease.lock:
                     call.branch.check_not_replaced()
                     if matcher := call.branch.level.checkpoints:
+                        call.follows_new_work = self._attempt.guard.follows_new_work(call)
                         matcher.resolve(call, may_wait)
                     self._attempt.guard.path.reach(call)
             except AmbiguousCall as error:

@@ -36,6 +36,8 @@ class Notes(NamedTuple):
     is_stray: bool = False
     # Inside `ctx.branch`: the track of the task or thread.
     track: str | None = None
+    # True if another version has begun the call.
+    is_inherited: bool = False
 
     def to_fields(self) -> list[object]:
         """Leaves out the defaults at the end."""

@@ -192,7 +192,7 @@ class Matcher:
             if stored and path != call.branch.path and not self._is_running(path, call.branch)
             for entry in stored
             if (may_be_only or not entry.is_pending) and (call.has_key or not entry.was_abandoned)
-            if not self._was_cut_off(entry)
+            if not self._was_cut_off(entry) and not self._was_removed(entry, call)
         ]
         if not orphans:
             return self._allocate(call)
@@ -259,6 +259,8 @@ class Matcher:
 
     def _take(self, call: Call, entry: Entry, is_guess: bool = False) -> bool:
         stored = _identity(entry)
+        if self._was_removed(entry, call):
+            return self._allocate(call)
         if _is_bound(entry) and not self._may_be_same(stored, call.identity):
             if self._uses[stored.base] == 1 and self._is_only(entry):
                 self._matched_by_name[stored.base] = call
@@ -277,6 +279,13 @@ class Matcher:
             self._guesses[_exact_key(stored)] = entry
             self._guesses[_arguments_key(stored)] = entry
         return True
+
+    def _was_removed(self, entry: Entry, call: Call) -> bool:
+        """Whether it is another version's, whose code has a call that this one lacks."""
+        stored = _identity(entry)
+        if not call.follows_new_work or stored.notes.version == call.identity.notes.version:
+            return False
+        return (_is_bound(entry) or self._level.approvals is self) and not self._may_be_same(stored, call.identity)
 
     def _may_be_same(self, stored: Identity, current: Identity) -> bool:
         return stored.digests.plain in (current.digests.plain, MUTATED) and self._has_same_data(stored, current)

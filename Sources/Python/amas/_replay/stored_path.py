@@ -133,7 +133,11 @@ class StoredPath:
         self._unreached: int = sum(mark.is_required for mark in self.marks())
         # The calls of unfinished checkpoints that have marks inside.
         self._reopened: set[Call] = set()
+        # The digest of the version that has last begun a call.
+        self.last_version: str | None = None
         for mark in sorted(self.marks(), key=lambda mark: mark.sequence):
+            if mark.identity and not mark.notes.is_inherited and f"{mark.name}/" not in self._levels:
+                self.last_version = mark.notes.version
             self._levels[mark.prefix].marks.append(mark)
             if mark.is_required:
                 self._tracks[mark.prefix].setdefault(mark.track, Track()).marks.append(mark)

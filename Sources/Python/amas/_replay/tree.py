@@ -345,6 +345,8 @@ class Call:
         self.is_first_of_name: bool = False
         # True if it has got a checkpoint of other arguments, because its name is used once.
         self.is_matched_by_name: bool = False
+        # True if what another version has stored for other arguments cannot be its own.
+        self.follows_new_work: bool = False
         # True if it has got one of several equal checkpoints of branches that this attempt does not have.
         self.is_matched_by_chance: bool = False
         # True while a replay could give the name, and so the idempotency key, to another call.

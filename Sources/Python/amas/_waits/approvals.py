@@ -36,6 +36,7 @@ def request(
     # Without a branch only the arguments identify the request, and a subject may change between attempts.
     arguments = (details or subject,) if branch.path == UNKNOWN else (subject, details)
     call = Call(Checkpoint(name), branch, request, arguments, {}, site)
+    call.follows_new_work = not details and attempt.guard.follows_new_work(call)
     _name(attempt, call)
     if not details:
         attempt.guard.check_subject(call)
