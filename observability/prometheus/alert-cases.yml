@@ -138,6 +138,8 @@ AmasPostgresLostHistory:
 AmasJournalDropped:
   amas_journal_dropped_total: ["5+0", "0+5"]
   amas_journal_dropped_checkpoints_total: "5+0"
+AmasPostgresLostWrites:
+  amas_postgres_lost_total{kind="model_calls"}: ["0+0", "0 0 1+0"]
 AmasUsageDropped:
   amas_usage_dropped_total: ["5+0", "0+5"]
 AmasPostgresPoolSaturated:

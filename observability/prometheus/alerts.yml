@@ -432,6 +432,13 @@ groups:
           summary: "Node {{ $labels.instance }} has dropped entries of task journals."
           runbook: observability/runbooks.md#amasjournaldropped
           dashboard: /d/amas-tasks
+      - alert: AmasPostgresLostWrites
+        expr: sum by (job, kind) (amas_postgres_lost_total) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "PostgreSQL lost {{ $labels.kind }} that no node could write again."
+          runbook: observability/runbooks.md#amaspostgreslostwrites
+          dashboard: /d/amas-data
       - alert: AmasUsageDropped
         expr: sum by (job, instance) (increase(amas_usage_dropped_total[1h])) > 0
         labels: {severity: ticket}
