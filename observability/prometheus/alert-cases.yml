@@ -48,6 +48,11 @@ AmasProposalsFailing:
 AmasStateDiverged:
   amas_fsm_hash_info{index="9", hash="a"}: "1+0"
   amas_fsm_hash_info{index="9", hash="b", instance="node2"}: ["_", "1+0"]
+AmasClockSkew:
+  amas_clock_skew_seconds: ["0+0", "-3+0"]
+AmasClockJumped:
+  amas_clock_unsettled_jump_seconds: ["30+0", "-90+0"]
+  amas_clock_deletion_lag_seconds: "3600+0"
 AmasRestartLoop:
   process_start_time_seconds: ["1 2+0", "0+60"]
 AmasVersionSkew:

@@ -149,6 +149,22 @@ groups:
           summary: "State hash mismatch: members computed different states from the same log."
           runbook: observability/runbooks.md#amasstatediverged
           dashboard: /d/amas-cluster
+      - alert: AmasClockSkew
+        expr: abs(amas_clock_skew_seconds) > 2
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} disagrees with the other members."
+          runbook: observability/runbooks.md#amasclockskew
+          dashboard: /d/amas-cluster
+      - alert: AmasClockJumped
+        expr: max by (job) (abs(amas_clock_unsettled_jump_seconds)) > 60 or max by (job) (amas_clock_deletion_lag_seconds) > 86400
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The cluster's time has jumped. Retention follows it after 24 hours."
+          runbook: observability/runbooks.md#amasclockjumped
+          dashboard: /d/amas-cluster
       - alert: AmasRestartLoop
         expr: changes(process_start_time_seconds{job=~"amas.*"}[15m]) > 2
         labels: {severity: ticket}
