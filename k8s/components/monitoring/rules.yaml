@@ -226,6 +226,24 @@ spec:
         summary: 'State hash mismatch: members computed different states from the same log.'
         runbook: observability/runbooks.md#amasstatediverged
         dashboard: /d/amas-cluster
+    - alert: AmasClockSkew
+      expr: abs(amas_clock_skew_seconds) > 2
+      for: 2m
+      labels:
+        severity: ticket
+      annotations:
+        summary: The clock of {{ $labels.instance }} disagrees with the other members.
+        runbook: observability/runbooks.md#amasclockskew
+        dashboard: /d/amas-cluster
+    - alert: AmasClockJumped
+      expr: max by (job) (abs(amas_clock_unsettled_jump_seconds)) > 60 or max by (job) (amas_clock_deletion_lag_seconds) > 86400
+      for: 2m
+      labels:
+        severity: page
+      annotations:
+        summary: The cluster's time has jumped. Retention follows it after 24 hours.
+        runbook: observability/runbooks.md#amasclockjumped
+        dashboard: /d/amas-cluster
     - alert: AmasRestartLoop
       expr: changes(process_start_time_seconds{job=~"amas.*"}[15m]) > 2
       labels:
@@ -339,6 +357,28 @@ spec:
       annotations:
         summary: '{{ $value }} steps of the queue {{ $labels.queue }} need version {{ $labels.version }}, which has no worker.'
         runbook: observability/runbooks.md#amasversionwithoutworker
+        dashboard: /d/amas-tasks
+    - alert: AmasStepsUnclaimable
+      expr: 'min by (job, queue) (amas_queue_unclaimable_steps) > 0
+
+        and max by (job, queue) (amas_queue_workers) > 0
+
+        '
+      for: 10m
+      labels:
+        severity: ticket
+      annotations:
+        summary: The queue {{ $labels.queue }} has workers, but none can take {{ $value }} of its steps.
+        runbook: observability/runbooks.md#amasstepsunclaimable
+        dashboard: /d/amas-tasks
+    - alert: AmasQueueBacklog
+      expr: min by (job, queue) (amas_queue_oldest_step_age_seconds) > 600
+      for: 10m
+      labels:
+        severity: ticket
+      annotations:
+        summary: A step has waited {{ $value | humanizeDuration }} for a worker of the queue {{ $labels.queue }}.
+        runbook: observability/runbooks.md#amasqueuebacklog
         dashboard: /d/amas-tasks
     - alert: AmasReplayDiverged
       expr: "sum by (job, queue, outcome) (\n  increase(amas_replay_divergences_total[15m]) > 0\n  or (amas_replay_divergences_total unless last_over_time(amas_replay_divergences_total[1h] offset 15m))\n\
@@ -508,6 +548,26 @@ spec:
         summary: PostgreSQL lost task history that must be restored from a dump.
         runbook: observability/runbooks.md#amaspostgreslosthistory
         dashboard: /d/amas-data
+    - alert: AmasJournalDropped
+      expr: 'sum by (job, instance) (increase(amas_journal_dropped_total[1h])) > 0
+
+        or sum by (job, instance) (increase(amas_journal_dropped_checkpoints_total[1h])) > 0
+
+        '
+      labels:
+        severity: ticket
+      annotations:
+        summary: Node {{ $labels.instance }} has dropped entries of task journals.
+        runbook: observability/runbooks.md#amasjournaldropped
+        dashboard: /d/amas-tasks
+    - alert: AmasPostgresLostWrites
+      expr: sum by (job, kind) (amas_postgres_lost_total) > 0
+      labels:
+        severity: page
+      annotations:
+        summary: PostgreSQL lost {{ $labels.kind }} that no node could write again.
+        runbook: observability/runbooks.md#amaspostgreslostwrites
+        dashboard: /d/amas-data
     - alert: AmasUsageDropped
       expr: sum by (job, instance) (increase(amas_usage_dropped_total[1h])) > 0
       labels:
@@ -542,6 +602,15 @@ spec:
       annotations:
         summary: At least one node cannot use the object store most of the time.
         runbook: observability/runbooks.md#amasobjectstoredown
+        dashboard: /d/amas-data
+    - alert: AmasObjectsNotDeleted
+      expr: sum by (job) (increase(amas_object_store_failed_deletions_total[15m])) > 0
+      for: 1h
+      labels:
+        severity: ticket
+      annotations:
+        summary: The bytes of deleted files stay in the object store.
+        runbook: observability/runbooks.md#amasobjectsnotdeleted
         dashboard: /d/amas-data
     - alert: AmasRedisDown
       expr: max by (job) (avg_over_time(amas_cache_redis_breaker_open[5m])) > 0.5
