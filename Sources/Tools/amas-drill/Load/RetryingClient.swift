@@ -10,7 +10,8 @@ struct RetryingClient: Sendable {
     /// - Parameter path: relative to /api/v1.
     @discardableResult
     func send(_ method: String, _ path: String, _ body: String? = nil) async throws -> HTTPReply {
-        let headers = method == "POST" ? ["Idempotency-Key": UUID().uuidString] : [:]
+        // The calls of workers are safe to repeat, and take no key.
+        let headers = method == "POST" && !path.hasPrefix("work/") ? ["Idempotency-Key": UUID().uuidString] : [:]
         return try await value(of: "a response to \(method) \(path)", within: Self.longestOutage) {
             let reply = try? await endpoint.request(method, "/api/v1/\(path)", headers: headers, body: body)
             return reply.flatMap { $0.status >= 500 || $0.status == 429 ? nil : $0 }

@@ -1,3 +1,4 @@
+import ClusterState
 import Egress
 import Foundation
 import Logging
@@ -172,7 +173,8 @@ struct PolicyAgentTests {
                 for permission in Permission.allCases {
                     for owner in [nil, "ann", "bob"] {
                         let decision = await agent.decides(.test(ann, permission, owner: owner))
-                        let isAllowed = ann.may(permission) && (permission == .readTasks || owner.map(ann.controls) ?? true)
+                        let controls = owner.map { ann.controls(Ownership(owner: $0)) } ?? true
+                        let isAllowed = ann.may(permission) && (permission == .readTasks || controls)
                         #expect(decision == isAllowed, "\(roles) \(permission.rawValue) \(owner ?? "")")
                     }
                 }
