@@ -105,7 +105,7 @@ def test_a_canary_is_deployed_and_rolled_back(cli, queue):
     assert shares(f"deploy {queue.name} v2 --percent 10")["v2"] == ("10%", "canary; keep its workers")
     assert shares(f"rollback {queue.name}") == only_v1
     assert shares(f"deploy {queue.name} v3 --force")["v3"] == ("100%", "current; needs a worker")
-    assert rows(cli(f"queues list --limit {queue.name}=600"))[queue.name][-2:] == ["600", "v3"]
+    assert rows(cli(f"queues list --limit {queue.name}=600"))[queue.name][-3:] == ["600", "v3", "0"]
     assert json.loads(cli(f"queues rollback {queue.name} -o json").stdout)["current"] == "v1"
     assert "new steps go to any worker" in cli(f"queues undeploy {queue.name}").stderr
 

@@ -141,8 +141,8 @@ def test_a_dry_replay_reports_errors_and_what_it_cannot_check(queue):
         return ctx.receive("go")
 
     def agent_with(number):
-        total = amas.Checkpoint("total", may_change=True)
-        return lambda ctx: [ctx.step(total, abs, number), ctx.step("outer", wait, ctx)]
+        total, outer = (amas.Checkpoint(name, may_change=True) for name in ("total", "outer"))
+        return lambda ctx: [ctx.step(total, abs, number), ctx.step(outer, wait, ctx)]
 
     task_id = queue.start(agent_with(1))
     outcome, message = queue.dry_run(task_id, agent_with(2))
@@ -179,7 +179,7 @@ def test_a_failure_becomes_a_unit_test(queue, client, tmp_path):
     def agent_with(field):
         def agent(ctx):
             keys.append(ctx.idempotency_key)
-            order = ctx.step("load", lambda: {"cents": len(keys), "scan": "x" * 1_000_000})
+            order = ctx.step(amas.Checkpoint("load", key=1), lambda: {"cents": len(keys), "scan": "x" * 1_000_000})
             ctx.receive("go")
             return [ctx.parameters["order"], order[field], len(order["scan"]), ctx.receive("note")]
 

@@ -85,7 +85,7 @@ extension TaskRun {
     }
 
     /// In a task of its own, which only the end of the node cancels.
-    private func proposeToTheEnd(_ body: Command.OneOf_Body) async -> Result<Outcome, RequestError> {
+    func proposeToTheEnd(_ body: Command.OneOf_Body) async -> Result<Outcome, RequestError> {
         if Task.isCancelled, isStopping() { return .failure(.cancelled) }
         let proposal = Task { [cluster, tenant = key.tenant] () async -> Result<Outcome, RequestError> in
             do throws(RequestError) {
