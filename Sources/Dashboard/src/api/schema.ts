@@ -465,6 +465,7 @@ export interface Schemas {
     "title": string;
   };
   "DeadLetter": {
+    "assignee"?: string | null;
     "attempts"?: number;
     "created_by"?: string;
     "failed_at": string;
@@ -1685,6 +1686,7 @@ export interface Schemas {
       "name": string;
       "paused_reason": string | null;
     }>;
+    "callbacks": Array<string>;
     "held_tasks": number;
     "leases": number;
     "secrets": Array<string>;
@@ -1804,6 +1806,7 @@ export interface Schemas {
       "tools": Array<Record<string, unknown>>;
     }>;
     "assigned_agents": Array<string>;
+    "assignee": string | null;
     "completed_at": string | null;
     "created_at": string;
     "created_by": string;
@@ -2239,6 +2242,7 @@ export interface Schemas {
     "name": string;
   };
   "WorkReassignment": {
+    "accept_callbacks"?: boolean;
     "key_id"?: string;
     "to": string;
   };

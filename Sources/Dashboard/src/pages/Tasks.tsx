@@ -190,9 +190,7 @@ function TaskTable({ tasks: latest, listsFailures, empty }: TaskTableProps): Rea
   const tasks = selection?.rows.map(updated) ?? latest;
   const select = (ids: string[]): void => setSelection(ids.length ? { ids, rows: tasks } : undefined);
   const ids = selection?.ids ?? [];
-  const selectable = tasks.filter((task) =>
-    mayFor(isFinished(task.status) ? "task:execute" : "task:cancel", task),
-  );
+  const selectable = tasks.filter((task) => mayFor(isFinished(task.status) ? "task:execute" : "task:cancel", task));
   const selected = selectable.filter((task) => ids.includes(task.task_id));
   return (
     <div className="card">

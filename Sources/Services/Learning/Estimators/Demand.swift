@@ -25,7 +25,9 @@ public struct Demand: Archived {
         /// Tolerates one period, which a small skew between two leaders can explain.
         mutating func forget(after period: Int) {
             guard Int(newest) > period + 1 else { return }
-            for future in max(period + 1, Int(newest) - sums.count + 1)...Int(newest) { sums[future % sums.count] = .zero }
+            for future in max(period + 1, Int(newest) - sums.count + 1)...Int(newest) {
+                sums[future % sums.count] = .zero
+            }
             newest = UInt32(period)
         }
 

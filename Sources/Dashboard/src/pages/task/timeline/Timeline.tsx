@@ -106,7 +106,8 @@ function Entries({ task, progress, executions = [], journal }: Props & { journal
   const notes = [
     axis.hasShortenedWaits && "Waits are drawn shorter than they were.",
     !journal.showsContent && "Values, prompts and log messages need the right to control or approve this task.",
-    !journal.isComplete && "Entries may be missing, because PostgreSQL is unavailable or not configured, or has lost data.",
+    !journal.isComplete &&
+      "Entries may be missing, because PostgreSQL is unavailable or not configured, or has lost data.",
   ].filter(Boolean);
   return (
     <>
