@@ -298,6 +298,7 @@ def invoice():
 CALLS_OF_ONE_NAME = {
     "arguments": lambda ctx, text: ctx.step("mail", str, text),
     "functions": lambda ctx, text: ctx.step("mail", welcome if text == "welcome" else invoice),
+    "lambdas": lambda ctx, text: ctx.step("mail", (lambda: "welcome") if text == "welcome" else (lambda: "invoice")),
     "children": lambda ctx, text: ctx.spawn("child", {"mail": text}) and text,
 }
 
@@ -344,6 +345,34 @@ def test_after_new_work_a_call_with_the_name_of_a_removed_one_runs(deployment, k
         run.send(topic, 1)
     mails = [effect for effect in deployment.effects if effect != "pack"]
     assert (run.status, mails) == ("completed", [*kept, "welcome", "invoice"])
+
+
+def test_a_lambda_does_not_get_the_value_of_a_removed_one_before_it(deployment):
+    def agent(ctx):
+        if ctx.version == "1":
+            ctx.step("write", lambda: str.upper("draft"))
+        return [ctx.step("write", lambda: str.upper("final")), ctx.receive("go")]
+
+    run = deployment.start(agent)
+    deployment.deploy(agent, "2")
+    run.send("go", 1)
+    assert deployment.has_diverged
+
+
+def test_an_argument_that_changes_after_the_move_is_named(deployment):
+    def charge(day):
+        deployment.effects.append(day)
+
+    def agent(ctx):
+        ctx.step("charge", charge, "Monday" if ctx.attempt < 3 else "Tuesday")
+        deployment.script("receive go", "pack", "receive go")(ctx)
+
+    run = deployment.start(agent)
+    deployment.deploy(agent, "2")
+    run.send("go", 1)
+    run.send("go", 2)
+    assert "the argument 'day'" in run.error and "may_change" in run.error
+    assert deployment.effects == ["Monday", "pack"]
 
 
 def test_a_call_can_declare_that_its_arguments_may_change(deployment):

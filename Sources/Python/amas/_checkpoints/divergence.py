@@ -53,11 +53,14 @@ class Action:
     name: str = ""
     # True for an approval request, which takes effect only with the attempt's completion.
     ends_attempt: bool = False
+    call: Call | None = None
 
     def only(self, condition: Callable[[Mark], bool]) -> "Action":
         return replace(self, place=self.place.only(condition))
 
     def describe_divergence(self, mark: Mark) -> str:
+        if self.call and self.call.predecessor and self.call.predecessor is mark.identity and not mark.is_approval:
+            return f"the replay has diverged: {describe_change(self.call, self.call.predecessor, mark.describe())}"
         return f"the replay has diverged: it got to {self.description} without reaching {mark.describe()}."
 
 
@@ -133,7 +136,7 @@ class Guard:
         notes = call.identity.notes
         site = "" if notes.is_framework or _is_in_run(call.branch) else f" at {call.identity.site}"
         place = place_of(call.branch, call.passed, notes.is_unwinding)
-        action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt)
+        action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt, call)
         is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
         if is_in_run or ((self.is_strict or takes_message) and not self.has_read_cancellation):
             yield from self._enforce(action, may_wait)
@@ -266,6 +269,8 @@ class Guard:
             return True
         if not mark.is_required or mark.is_framework or not mark.identity:
             return False
+        if mark.notes.body and mark.notes.body != call.identity.notes.body:
+            return True
         # The function's name or incidental data may differ, as long as the calls around it confirm its place.
         is_equal = mark.identity.digests.content in (call.identity.digests.content, MUTATED)
         with self._attempt.lease.lock:

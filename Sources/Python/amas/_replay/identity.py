@@ -26,6 +26,8 @@ class Notes(NamedTuple):
     version: str = ""
     # How long after its attempt's claim the call began.
     seconds: int = 0
+    # A digest of the names and constants in a lambda.
+    body: str = ""
     # True if the call was made while an exception was being handled.
     is_unwinding: bool = False
     # A digest of the name of the checkpoint that has raised that exception, if any.
@@ -87,8 +89,8 @@ class Identity(NamedTuple):
         if self.source:
             fields.append(self.source)
         text = encode([FORMAT, len(self.prefix), len(self.base), *fields])
-        if len(text) > CALL_BYTES and self.notes.track:
-            return self._replace(notes=self.notes._replace(track=None)).to_text()
+        if len(text) > CALL_BYTES and (self.notes.track or self.notes.arguments):
+            return self._replace(notes=self.notes._replace(track=None, arguments="")).to_text()
         return text.decode()
 
     @staticmethod

@@ -260,6 +260,7 @@ class Matcher:
     def _take(self, call: Call, entry: Entry, is_guess: bool = False) -> bool:
         stored = _identity(entry)
         if self._was_removed(entry, call):
+            call.predecessor = stored
             return self._allocate(call)
         if _is_bound(entry) and not self._may_be_same(stored, call.identity):
             if self._uses[stored.base] == 1 and self._is_only(entry):

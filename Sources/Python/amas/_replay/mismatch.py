@@ -31,7 +31,8 @@ def describe_change(call: Call, stored: Identity, title: str) -> str:
     """For a call that the matcher has given a checkpoint of another version. `title` names that checkpoint."""
     if call.identity.notes.is_framework or not call.has_key:
         return f"{call.identity.describe()} has another input than {title}, and may be another call."
-    changed = difference(call, stored) if call.is_matched_by_name else "its function or the objects that it passes"
+    has_other_arguments = call.is_matched_by_name or call.predecessor
+    changed = difference(call, stored) if has_other_arguments else "its function or the objects that it passes"
     return (
         f"{call.identity.describe()} differs from {title} in {changed}. If it is the same call, use "
         f"amas.Checkpoint({call.options.name!r}, may_change=True). If it is another one, rename it."

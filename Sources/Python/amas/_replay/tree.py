@@ -9,6 +9,7 @@ from concurrent.futures import Future
 from typing import Protocol
 
 from .._digests.fingerprint import MUTATED, UNREAD, Fingerprint, fingerprint
+from .._digests.lambdas import lambda_digest
 from .._digests.prefixes import PrefixCache
 from .._digests.subjects import subjects_of
 from .._transport.lease import Lease
@@ -336,6 +337,8 @@ class Call:
         place = describe_site(*site)
         base = branch.scope + options._label()
         notes = branch.level.attempt.notes_for(branch, is_framework)
+        if options.key is None and (body := lambda_digest(function)):
+            notes = notes._replace(body=body)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
             branch.level.prefix, base, branch.path, 0, 0, digests, subjects, place, notes=notes
@@ -347,6 +350,8 @@ class Call:
         self.is_matched_by_name: bool = False
         # True if what another version has stored for other arguments cannot be its own.
         self.follows_new_work: bool = False
+        # The stored call whose checkpoint it has not got for that reason.
+        self.predecessor: Identity | None = None
         # True if it has got one of several equal checkpoints of branches that this attempt does not have.
         self.is_matched_by_chance: bool = False
         # True while a replay could give the name, and so the idempotency key, to another call.
