@@ -32,6 +32,7 @@ def test_the_new_user_reads_and_answers_the_task_and_its_children(cluster, alice
     document = successor.api("GET", f"/tasks/{task}")
     assert (document["created_by"], document["assignee"]) == (leaver.name, successor.name)
     assert {each["task_id"] for each in successor.api("GET", "/tasks")["tasks"]} == {task, child}
+    assert [each["task_id"] for each in successor.api("GET", "/notifications")["notifications"]] == [task]
     successor.api("POST", f"/tasks/{task}/execute")
     assert alice.claim(agent)[0]["task_id"] == task
 

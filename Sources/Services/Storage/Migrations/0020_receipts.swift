@@ -28,5 +28,7 @@ extension StorageSchema {
 
             CREATE INDEX tasks_by_assignee ON tasks (tenant, (execution_metadata ->> 'assignee'))
                 WHERE execution_metadata ->> 'assignee' IS NOT NULL;
+            CREATE INDEX task_events_assigned ON task_events (tenant, (data ->> 'assignee'), revision DESC, ordinal DESC)
+                WHERE kind IN ('task_completed', 'task_failed', 'approval_required') AND data ->> 'assignee' IS NOT NULL;
             """#)
 }

@@ -1,6 +1,6 @@
 import Postgres
 
-/// The statements of `NotificationQueries`: an index has each of the two kinds of notifications in order.
+/// The statements of `NotificationQueries`: an index has each kind of notification in order.
 enum NotificationSQL {
     static func page(_ query: NotificationQuery) -> PostgresStatement {
         var sql = BoundSQL()
@@ -75,15 +75,19 @@ enum NotificationSQL {
         if let scope = query.scope {
             shown += " AND " + scope.condition(metadata: "e.data", owner: "e.data ->> 'created_by'", &sql)
         }
-        let own = """
-            e.tenant = \(tenant) AND e.data ->> 'created_by' = \(reader)\(shown)
+        // An assignee is never the creator, so no event is in both.
+        let own = ["created_by", "assignee"].map { role in
+            """
+            e.tenant = \(tenant) AND e.data ->> '\(role)' = \(reader)\(shown)
             AND e.kind IN ('task_completed', 'task_failed', 'approval_required')
             """
-        guard query.decidesForOthers else { return [own] }
+        }
+        guard query.decidesForOthers else { return own }
         let others = """
             e.tenant = \(tenant) AND e.kind = 'approval_required' AND e.data ->> 'created_by' <> \(reader)\(shown)
+            AND e.data ->> 'assignee' IS DISTINCT FROM \(reader)
             """
-        return [own, others]
+        return own + [others]
     }
 
     /// Whatever happens to a step after the question answers it, or asks it again.
