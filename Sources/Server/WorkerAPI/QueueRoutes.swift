@@ -156,7 +156,8 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
                 json.field("current_version", version: deployment.current)
                 json.canary(of: deployment)
                 let next = state.firstJob(tenant: call.tenant, queue: queue)
-                json.field("next_waiting_since", next.map { WallTime(unsigned: $0.record.offeredWall).rfc3339 })
+                let since = next.map { WallTime(unsigned: state.offeredWall(of: $0.record)) }
+                json.field("next_waiting_since", since?.rfc3339)
                 json.field("oldest_waiting_seconds", oldestWaitSeconds(of: queue, tenant: call.tenant, in: state))
                 json.field("unclaimable", unclaimable.values.reduce(0, +))
                 json.field("unclaimable_agents", strings: agents.map(\.id).filter { unclaimable[$0] != nil })

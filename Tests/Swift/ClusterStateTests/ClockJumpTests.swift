@@ -18,6 +18,7 @@ struct ClockJumpTests {
         creation.generation = 1
         creation.machineVersion = ClusterState.clockJumpsSince
         creation.settings.taskRetentionDays = 30
+        creation.settings.eventRetentionDays = 7
         try cluster.propose(.clusterCreated(creation))
         try cluster.join(1, version: ClusterState.clockJumpsSince)
     }
@@ -177,5 +178,147 @@ struct ClockJumpTests {
         let expected: [UInt64] = [now + 1, now + 2, now + 3]
         #expect(dues == expected)
         #expect(cluster.state.document("default", "c", "named")?.record.dueWall == ahead + 1)
+    }
+
+    @Test("a lifetime starts at the right time, whether it is computed during a setback or after it")
+    mutating func lifetimes() throws {
+        let right = wall
+        try jump(-year)
+        let backdated = wall
+        #expect(cluster.state.clock.lifetimeStart(of: backdated) == right)
+        try jump(year)
+        try pass(hour)
+        #expect(cluster.state.clock.lifetimeStart(of: backdated) == right)
+        for other in [backdated - 1, right + 1] { #expect(cluster.state.clock.lifetimeStart(of: other) == other) }
+    }
+
+    @Test("a setback lowers the retention cutoffs in the same entry")
+    mutating func loweredCutoffs() throws {
+        _ = try cutoff()
+        try jump(-year)
+        #expect(cluster.state.tasksExpiredWall == wall - UInt64(30 * day) * 1_000_000)
+        #expect(cluster.state.eventsExpiredWall == wall - UInt64(7 * day) * 1_000_000)
+    }
+
+    @Test("an outage counts although the clock was corrected during it", arguments: [3 * day, -year])
+    mutating func correctionWhileDown(error: Int64) throws {
+        try jump(error)
+        try delay("long", hour + 10)
+        try cluster.submitToWorkers("short") { $0.deadlineMilliseconds = 100_000 }
+        try jump(hour - error, whileDown: true)
+        #expect(cluster.state.clock.unsettledJump == 0)
+        #expect(try cluster.status("short") == .failed && isWaiting("long"))
+        try pass(11)
+        #expect(try !isWaiting("long"))
+    }
+
+    @Test("an outage that a reset clock has hidden counts only for the durations that began before it")
+    mutating func hiddenOutage() throws {
+        try delay("before", 100)
+        try jump(hour - year, whileDown: true)
+        try delay("after", 100)
+        try cluster.submitToWorkers("deadline") { $0.deadlineMilliseconds = 100_000 }
+        try jump(year)
+        #expect(cluster.state.clock.unsettledJump == 0)
+        try pass(98)
+        #expect(try !isWaiting("before") && isWaiting("after") && cluster.status("deadline") == .pending)
+        try pass(4)
+        #expect(try !isWaiting("after") && cluster.status("deadline") == .failed)
+    }
+
+    @Test("a small setback at an election does not turn a large step into an outage")
+    mutating func stillAhead() throws {
+        try delay("delay", 100)
+        try jump(year)
+        try jump(-hour, whileDown: true)
+        #expect(try isWaiting("delay"))
+    }
+
+    private var oldestStepSeconds: UInt64? {
+        cluster.state.oldestJobWall(tenant: "default", queue: "q").map { (wall - $0) / 1_000_000 }
+    }
+
+    @Test("the oldest step's age ignores jumps and includes outages", arguments: [year, -year])
+    mutating func oldestStep(error: Int64) throws {
+        try cluster.submitToWorkers("before")
+        try pass(10)
+        try jump(error)
+        try cluster.submitToWorkers("during")
+        try pass(10)
+        #expect(oldestStepSeconds == 20)
+        try jump(-error)
+        #expect(try cluster.lease().taskID == "before")
+        #expect(oldestStepSeconds == 10)
+        try jump(60, whileDown: true)
+        #expect(oldestStepSeconds == 70)
+    }
+
+    @Test("a step keeps its age when an outage turns out to be a wrong clock")
+    mutating func oldestStepAfterFalseOutage() throws {
+        try jump(year, whileDown: true)
+        try cluster.submitToWorkers("a")
+        try pass(10)
+        try jump(-year)
+        #expect(oldestStepSeconds == 10)
+    }
+
+    private func quotaRow(_ name: String) -> SpendingRecord? {
+        cluster.state.spending(tenant: "default.quotas", principal: name)
+    }
+
+    @Test("a correction moves a later month's spending into the current month", arguments: [false, true])
+    mutating func months(whileDown: Bool) throws {
+        try cluster.spend(1, "202410/team", tenant: "default.quotas")
+        try pass(day)
+        try cluster.spend(2, "202410/team", tenant: "default.quotas")
+        try jump(40 * day, whileDown: true)
+        try cluster.spend(4, "202411/team", tenant: "default.quotas")
+        #expect(quotaRow("202411/team")?.totalMicroUsd == 4)
+        try jump(-40 * day, whileDown: whileDown)
+        // This report was in flight.
+        try cluster.spend(8, "202411/team", tenant: "default.quotas")
+        #expect(quotaRow("202410/team")?.totalMicroUsd == 15)
+        #expect(quotaRow("202410/team")?.microUSD(on: WallDay(containing: wall)) == 14)
+        #expect(quotaRow("202411/team") == nil)
+    }
+
+    @Test("a month keeps its spending through a setback that settles")
+    mutating func monthAfterSettledSetback() throws {
+        try cluster.spend(1, "202410/team", tenant: "default.quotas")
+        try jump(-year)
+        try pass(2 * day)
+        #expect(quotaRow("202410/team")?.totalMicroUsd == 1)
+    }
+
+    @Test("months begin on the right days")
+    func calendar() {
+        var start: UInt64 = 0
+        for number in 1970...2400 {
+            let isLeap = number.isMultiple(of: number.isMultiple(of: 100) ? 400 : 4)
+            let lengths: [Int64] = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
+            for (month, length) in zip(1..., lengths) {
+                let expected = number * 100 + month
+                #expect(CalendarMonth(containing: start).number == expected)
+                start += UInt64(length * day) * 1_000_000
+                #expect(CalendarMonth(containing: start - 1).number == expected)
+            }
+        }
+    }
+
+    @Test("examples have the right times and durations", arguments: [70 * day, -year], [false, true])
+    mutating func examples(error: Int64, whileDown: Bool) throws {
+        var right = wall
+        for (number, jumps) in [[error], [], [-error], [error, -error]].enumerated() {
+            try cluster.submitToWorkers("t\(number)")
+            let lease = try cluster.lease()
+            for size in jumps { try jump(size, whileDown: whileDown) }
+            try pass(10)
+            try cluster.report(lease) { $0.finish = .completed }
+            let example = try #require(cluster.state.examples(after: 0).last).record
+            #expect(example.arrivedWall == right)
+            right += 10_000_000
+            #expect(example.recordedWall == right)
+            #expect(example.durationMicroseconds == 10_000_000)
+        }
     }
 }

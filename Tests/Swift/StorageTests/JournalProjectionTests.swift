@@ -50,7 +50,7 @@ struct JournalProjectionTests {
             }
             try await project()
             let key = try log.view("failed").key
-            let parts = try await store.resumeParts(of: key, in: cluster, vault: policy.vault, includesExpired: true)
+            let parts = try await store.resumeParts(of: key, in: cluster, vault: policy.vault)
             #expect(try parts == log.state.resumeParts(of: log.view("failed")))
             #expect(
                 try await database.count("SELECT count(*) FROM task_resumes WHERE position('4111' IN data) = 0") == 2)
@@ -100,7 +100,8 @@ struct JournalProjectionTests {
                 #expect(try await keyIDs() == [[keyID]])
             }
             try Data(new.utf8).write(to: keyring)
-            let parts = try await store.resumeParts(of: task.key, in: cluster, vault: vault, includesExpired: false)
+            let now = log.state.clock.settled
+            let parts = try await store.resumeParts(of: task.key, in: cluster, vault: vault, unexpiredAt: now)
             #expect(try parts == log.state.resumeParts(of: task))
             #expect(try await database.count(expiry) == expiryBefore)
             #expect(

@@ -225,13 +225,13 @@ extension ClusterState {
         noteAttempt(record.jobs[job], as: end, error: error, key, &record)
         let (lease, stepKey) = (record.jobs[job].lease, rowKey(ofStep: record.jobs[job].step, key, record, spec))
         if var step = tables.steps[stepKey] {
-            let elapsed = max(entry.wallTime, lease.claimedWall) - lease.claimedWall
+            let elapsed = clock.age(of: lease.claimedWall)
             step.durationMilliseconds = step.durationMilliseconds.addingSaturated(elapsed / 1_000)
             if end != .attemptLost { step.endedLease = lease.sha256 }
             putStep(step, at: stepKey, of: &record)
         }
         record.jobs[job].clearLease()
-        record.jobs[job].offeredWall = entry.wallTime
+        markOffered(&record.jobs[job])
         touch(&record)
     }
 }

@@ -9,8 +9,13 @@ extension ClusterState {
         _ step: StepRecord, ordinal: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec
     ) {
         guard machineVersion >= Self.learningSince,
-            let example = ExampleRecord(step, ordinal: ordinal, key, record, spec)
+            var example = ExampleRecord(step, ordinal: ordinal, key, record, spec)
         else { return }
+        if tracksClock {
+            let now = clock
+            example.arrivedWall = now.forecastTime.subtractingSaturated(now.age(of: example.arrivedWall))
+            example.durationMicroseconds = now.age(of: step.startedWall)
+        }
         append(example)
     }
 
@@ -32,7 +37,7 @@ extension ClusterState {
 
     private mutating func append(_ example: ExampleRecord) {
         var example = example
-        (example.revision, example.recordedWall) = (currentRevision.rawValue, entry.wallTime)
+        (example.revision, example.recordedWall) = (currentRevision.rawValue, clock.forecastTime)
         tables.examples.append(example, at: NumberKey(lastExample + 1), &entry.changes)
         guard tables.examples.count > limits.examples else { return }
         let oldest = tables.feedback.isEmpty ? nil : tables.examples.first?.value.record

@@ -83,7 +83,9 @@ extension ClusterState {
 
     func newJob(forStep step: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> JobRecord {
         var job = JobRecord()
-        (job.step, job.queue, job.offeredWall) = (step, spec.steps[Int(step)].queue, entry.wallTime)
+        job.step = step
+        job.queue = spec.steps[Int(step)].queue
+        markOffered(&job)
         job.dueAt =
             ClusterTime(microseconds: record.queuedAt)
             .adding(milliseconds: UInt64(record.priority) * limits.priorityStepMilliseconds).microseconds

@@ -25,9 +25,26 @@ extension ClusterState {
             entry.movesLeft -= 1
             var record = known
             record.rewind(to: WallDay(containing: clock.latest))
-            indexes.spendingChanged(key, from: known, to: record)
-            tables.spending.put(record, at: key, &entry.changes)
+            // A setback that has only settled may still be wrong, so the months that it has left keep their rows.
+            let settlesAt = clockRecord.lastSetback.seenAt.addingSaturated(ClockLimits.settlingTime)
+            if position.now.microseconds < settlesAt, let current = currentMonthKey(replacing: key) {
+                removeSpending(key)
+                merge(record, into: current)
+            } else {
+                indexes.spendingChanged(key, from: known, to: record)
+                tables.spending.put(record, at: key, &entry.changes)
+            }
         }
+    }
+
+    /// Nil unless the key belongs to a month that has not begun.
+    private func currentMonthKey(replacing key: BytesKey) -> BytesKey? {
+        tracksClock ? CalendarMonth(containing: clock.steady).key(replacingLater: key) : nil
+    }
+
+    private mutating func removeSpending(_ key: BytesKey) {
+        indexes.spendingChanged(key, from: tables.spending[key], to: nil)
+        tables.spending.remove(key, &entry.changes)
     }
 
     /// Whether the session has not brought this report before.
@@ -41,17 +58,28 @@ extension ClusterState {
 
     private mutating func add(_ spending: Spending, on day: WallDay) {
         let key = BytesKey([entry.tenant.utf8, spending.principal.utf8])
+        var record = SpendingRecord()
+        record.day = day.rawValue
+        record.microUsd = spending.microUsd
+        record.totalMicroUsd = spending.microUsd
+        record.inputTokens = spending.inputTokens
+        record.outputTokens = spending.outputTokens
+        record.calls = spending.calls
+        // The node may have chosen the month before the log had a jump or its correction.
+        merge(record, into: currentMonthKey(replacing: key) ?? key)
+    }
+
+    private mutating func merge(_ spending: SpendingRecord, into key: BytesKey) {
         let known = tables.spending[key]
         if known == nil, tables.spending.count >= limits.spendingRows, let oldest = indexes.spendingDays.first {
-            indexes.spendingChanged(oldest.row, from: tables.spending[oldest.row], to: nil)
-            tables.spending.remove(oldest.row, &entry.changes)
+            removeSpending(oldest.row)
         }
         var record = known ?? SpendingRecord()
-        if day.rawValue > record.day {
-            record.advance(to: day, keepingFrom: WallDay(containing: clock.settled))
+        if spending.day > record.day {
+            record.advance(to: WallDay(rawValue: spending.day), keepingFrom: WallDay(containing: clock.settled))
         }
         record.microUsd = record.microUsd.addingSaturated(spending.microUsd)
-        record.totalMicroUsd = record.totalMicroUsd.addingSaturated(spending.microUsd)
+        record.totalMicroUsd = record.totalMicroUsd.addingSaturated(spending.totalMicroUsd)
         record.inputTokens = record.inputTokens.addingSaturated(spending.inputTokens)
         record.outputTokens = record.outputTokens.addingSaturated(spending.outputTokens)
         record.calls = record.calls.addingSaturated(spending.calls)

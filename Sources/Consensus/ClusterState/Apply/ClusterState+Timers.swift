@@ -58,7 +58,7 @@ extension ClusterState {
             for place in record.jobs.indices where record.jobs[place].resumeAt == due {
                 record.jobs[place].resumeAt = 0
                 // A backoff is not time spent waiting for a worker.
-                if supportsWorkerVersions { record.jobs[place].offeredWall = entry.wallTime }
+                if supportsWorkerVersions { markOffered(&record.jobs[place]) }
             }
             putTask(record, at: key)
         case .queueResumption(let key):

@@ -8,6 +8,8 @@ public enum ClockLimits {
     static let progressInterval: UInt64 = 600_000_000
     /// For this long after a setback, a command may still carry a time that was computed before it.
     public static let lateProposalWindow: UInt64 = 10_000_000
+    /// The longest pattern that the demand forecast knows.
+    static let week: UInt64 = 7 * 24 * 3_600_000_000
     static let jumpsPerKind = 16
     static let backdatedRanges = 16
     static let earlierSpendingDays = 4

@@ -18,6 +18,14 @@ public struct ClockReading: Sendable {
     /// The time without unsettled jumps in either direction, except for outages.
     public var steady: UInt64 { latest.subtractingSaturated(record.steps.total) }
 
+    /// The time of the demand forecast. It also leaves out the whole weeks of unsettled outages, which keeps the weekly
+    /// pattern in phase if they were real, and the history if they were not.
+    public var forecastTime: UInt64 {
+        record.outages.filter(\.isBetweenTerms).reduce(steady) { time, outage in
+            time.subtractingSaturated(outage.size - outage.size % ClockLimits.week)
+        }
+    }
+
     /// The sum of the unsettled jumps that no outage explains. It is negative if the clock was set back.
     public var unsettledJump: Int64 { Int64(clamping: wall) - Int64(clamping: steady) }
 
@@ -35,9 +43,22 @@ public struct ClockReading: Sendable {
         days == 0 ? nil : cutoff(age: UInt64(min(days, 1_000_000)) * Self.day)
     }
 
-    /// The same for data that stores its expiry: its timestamp plus a lifetime of so many days.
-    public func expiryCutoff(days: UInt32) -> UInt64 {
-        let lifetime = UInt64(min(days, 1_000_000)) * Self.day
-        return min(settled, cutoff(age: lifetime).addingSaturated(lifetime))
+    /// The latest time that a timestamp may stand for, given that the clock may have been behind.
+    public func lifetimeStart(of timestamp: UInt64) -> UInt64 {
+        var start = timestamp
+        while let range = record.backdated.first(where: { $0.fromWall <= start && start < $0.untilWall }) {
+            start = range.untilWall
+        }
+        return record.setbacks.contains { $0.seenWall <= start } ? max(start, latest) : start
+    }
+
+    /// The time since a timestamp, without the last jump if that came in between.
+    func age(of timestamp: UInt64) -> UInt64 {
+        if timestamp > wall {
+            let shifted = timestamp.subtractingSaturated(record.lastSetback.size)
+            return shifted <= record.lastSetback.seenWall ? wall.subtractingSaturated(shifted) : 0
+        }
+        let shifted = timestamp.addingSaturated(record.lastAdvance.size)
+        return wall.subtractingSaturated(shifted <= record.lastAdvance.seenWall ? shifted : timestamp)
     }
 }

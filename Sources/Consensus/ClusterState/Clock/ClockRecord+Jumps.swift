@@ -4,6 +4,10 @@ import SwiftProtobuf
 extension ClockRecord {
     var hasUnsettledJumps: Bool { !(steps.isEmpty && outages.isEmpty && setbacks.isEmpty) }
 
+    /// The longest outage that the unsettled setbacks may hide. A larger difference between a jump and its correction
+    /// suggests that the clock is still wrong.
+    var longestHiddenOutage: UInt64 { setbacks.filter(\.isBetweenTerms).total / 2 }
+
     /// Accounts for the next entry, and returns whether the record has changed.
     mutating func advance(from previous: Stamps, to now: Stamps, inTerm newTerm: UInt64) -> Bool {
         let isNewTerm = newTerm != term
@@ -11,29 +15,47 @@ extension ClockRecord {
         let settled = steps.settle(at: now) + outages.settle(at: now) + setbacks.settle(at: now)
         guard let jump = now.jump(since: previous) else { return isNewTerm || settled > 0 }
 
-        let record = ClockJumpRecord(size: jump.magnitude, at: now)
+        var record = ClockJumpRecord(size: jump.magnitude, at: now)
+        record.isBetweenTerms = isNewTerm
         if jump < 0 {
             setbacks.add(record)
             elapsedOffset &+= record.size
             totalSetback = totalSetback.addingSaturated(record.size)
             lastSetback = record
+            clearLastAdvance()
         } else if isNewTerm {
             noteBackdating(endedBy: record)
             outages.add(record)
+            if record.size >= ClockLimits.week { lastAdvance = record }
         } else {
             noteBackdating(endedBy: record)
             steps.add(record)
+            lastAdvance = record
             elapsedOffset &-= record.size
         }
-        cancelOppositeJumps()
+        cancelSteps(at: now)
+        cancelOutages()
         return true
     }
 
-    private mutating func cancelOppositeJumps() {
+    /// A setback between two terms appears smaller by the time that the cluster was down. So what it leaves of a step
+    /// is that outage.
+    private mutating func cancelSteps(at now: Stamps) {
+        let longestOutage = longestHiddenOutage
+        let before = steps
         let reverted = min(steps.total, setbacks.total)
         steps.revert(reverted)
         setbacks.revert(reverted)
-        // A return to a time within the outages shows that they were shorter. A return to an earlier time does not.
+        guard let rest = steps.last?.size, rest < before[steps.count - 1].size, rest <= longestOutage else { return }
+        steps.removeLast()
+        var outage = ClockJumpRecord(size: rest, at: now)
+        outage.isBetweenTerms = true
+        outages.add(outage)
+        elapsedOffset &+= rest
+    }
+
+    /// A return to a time within the outages shows that they were shorter. A return to an earlier time does not.
+    private mutating func cancelOutages() {
         guard setbacks.total <= outages.total.addingSaturated(ClockLimits.smallestJump) else { return }
         let excess = min(outages.total, setbacks.total)
         outages.revert(excess)
@@ -76,6 +98,7 @@ extension [ClockJumpRecord] {
         if count >= ClockLimits.jumpsPerKind, let newest = popLast() {
             jump.size = jump.size.addingSaturated(newest.size)
             jump.seenWall = Swift.min(jump.seenWall, newest.seenWall)
+            jump.isBetweenTerms = jump.isBetweenTerms && newest.isBetweenTerms
         }
         append(jump)
     }

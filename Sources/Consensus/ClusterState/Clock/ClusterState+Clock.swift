@@ -59,8 +59,19 @@ extension ClusterState {
     mutating func trackClock(since previous: Stamps) {
         guard tracksClock else { return }
         var record = clockRecord
-        if record.advance(from: previous, to: stamps, inTerm: position.term.rawValue) {
-            changeCluster { $0.clock = record }
+        guard record.advance(from: previous, to: stamps, inTerm: position.term.rawValue) else { return }
+        let isSetback = record.totalSetback > totalClockSetback
+        changeCluster { $0.clock = record }
+        if isSetback { lowerRetentionCutoffs() }
+    }
+
+    /// What finishes after a setback would otherwise count as expired until the next `RetentionAdvanced`.
+    private mutating func lowerRetentionCutoffs() {
+        let tasks = min(tasksExpiredWall, clock.cutoff(days: settings.taskRetentionDays) ?? 0)
+        let events = min(eventsExpiredWall, clock.cutoff(days: settings.eventRetentionDays) ?? 0)
+        changeCluster {
+            $0.tasksExpiredWall = tasks
+            $0.eventsExpiredWall = events
         }
     }
 }

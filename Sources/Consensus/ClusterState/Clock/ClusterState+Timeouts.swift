@@ -25,8 +25,10 @@ extension ClusterState {
         return task.deadlineElapsed == 0 ? latest : min(latest, wall(atElapsed: task.deadlineElapsed))
     }
 
+    /// An earlier outage that is still hidden must not shorten the duration, so its limit in cluster time ends it then.
     func elapsed(after milliseconds: UInt64) -> UInt64 {
-        ClusterTime(microseconds: elapsedMicroseconds).adding(milliseconds: milliseconds).microseconds
+        let start = elapsedMicroseconds.addingSaturated(clockRecord.longestHiddenOutage)
+        return ClusterTime(microseconds: start).adding(milliseconds: milliseconds).microseconds
     }
 
     func countdown(milliseconds: UInt64) -> Countdown {

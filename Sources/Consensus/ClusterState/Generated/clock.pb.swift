@@ -57,11 +57,22 @@ public nonisolated struct ClockRecord: Sendable {
 
   public var backdated: [BackdatedRange] = []
 
+  /// The last step, or outage of a week or more. A setback clears it.
+  public var lastAdvance: ClockJumpRecord {
+    get {_lastAdvance ?? ClockJumpRecord()}
+    set {_lastAdvance = newValue}
+  }
+  /// Returns true if `lastAdvance` has been explicitly set.
+  public var hasLastAdvance: Bool {self._lastAdvance != nil}
+  /// Clears the value of `lastAdvance`. Subsequent reads from it will return its default value.
+  public mutating func clearLastAdvance() {self._lastAdvance = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _lastSetback: ClockJumpRecord? = nil
+  fileprivate var _lastAdvance: ClockJumpRecord? = nil
 }
 
 public nonisolated struct ClockJumpRecord: Sendable {
@@ -75,6 +86,9 @@ public nonisolated struct ClockJumpRecord: Sendable {
   public var seenAt: UInt64 = 0
 
   public var seenWall: UInt64 = 0
+
+  /// The cluster may have been down when it happened.
+  public var isBetweenTerms: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -132,7 +146,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ClockRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}steps\0\u{1}outages\0\u{1}setbacks\0\u{3}elapsed_offset\0\u{3}total_setback\0\u{3}last_setback\0\u{1}backdated\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}steps\0\u{1}outages\0\u{1}setbacks\0\u{3}elapsed_offset\0\u{3}total_setback\0\u{3}last_setback\0\u{1}backdated\0\u{3}last_advance\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -148,6 +162,7 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.totalSetback) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._lastSetback) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.backdated) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._lastAdvance) }()
       default: break
       }
     }
@@ -182,6 +197,9 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.backdated.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.backdated, fieldNumber: 8)
     }
+    try { if let v = self._lastAdvance {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -194,6 +212,7 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.totalSetback != rhs.totalSetback {return false}
     if lhs._lastSetback != rhs._lastSetback {return false}
     if lhs.backdated != rhs.backdated {return false}
+    if lhs._lastAdvance != rhs._lastAdvance {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -201,7 +220,7 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ClockJumpRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ClockJumpRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}size\0\u{3}seen_at\0\u{3}seen_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}size\0\u{3}seen_at\0\u{3}seen_wall\0\u{3}is_between_terms\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -212,6 +231,7 @@ nonisolated extension ClockJumpRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.size) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.seenAt) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.seenWall) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isBetweenTerms) }()
       default: break
       }
     }
@@ -227,6 +247,9 @@ nonisolated extension ClockJumpRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.seenWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.seenWall, fieldNumber: 3)
     }
+    if self.isBetweenTerms != false {
+      try visitor.visitSingularBoolField(value: self.isBetweenTerms, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -234,6 +257,7 @@ nonisolated extension ClockJumpRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.size != rhs.size {return false}
     if lhs.seenAt != rhs.seenAt {return false}
     if lhs.seenWall != rhs.seenWall {return false}
+    if lhs.isBetweenTerms != rhs.isBetweenTerms {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

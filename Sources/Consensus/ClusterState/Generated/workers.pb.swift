@@ -352,6 +352,17 @@ public nonisolated struct JobRecord: @unchecked Sendable {
     set {_uniqueStorage()._version = newValue}
   }
 
+  /// offered_wall in cluster time, and the clock's elapsed_offset at that moment.
+  public var offeredAt: UInt64 {
+    get {_storage._offeredAt}
+    set {_uniqueStorage()._offeredAt = newValue}
+  }
+
+  public var offeredElapsedOffset: UInt64 {
+    get {_storage._offeredElapsedOffset}
+    set {_uniqueStorage()._offeredElapsedOffset = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1109,7 +1120,7 @@ nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0\u{4}\u{4}offered_at\0\u{3}offered_elapsed_offset\0")
 
   fileprivate class _StorageClass {
     var _step: UInt32 = 0
@@ -1127,6 +1138,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _user: String = String()
     var _kindCode: JobKindCode = .bound
     var _version: String = String()
+    var _offeredAt: UInt64 = 0
+    var _offeredElapsedOffset: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1152,6 +1165,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _user = source._user
       _kindCode = source._kindCode
       _version = source._version
+      _offeredAt = source._offeredAt
+      _offeredElapsedOffset = source._offeredElapsedOffset
     }
   }
 
@@ -1185,6 +1200,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
         case 14: try { try decoder.decodeSingularEnumField(value: &_storage._kindCode) }()
         case 15: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
+        case 19: try { try decoder.decodeSingularUInt64Field(value: &_storage._offeredAt) }()
+        case 20: try { try decoder.decodeSingularFixed64Field(value: &_storage._offeredElapsedOffset) }()
         default: break
         }
       }
@@ -1242,6 +1259,12 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._version.isEmpty {
         try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 15)
       }
+      if _storage._offeredAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._offeredAt, fieldNumber: 19)
+      }
+      if _storage._offeredElapsedOffset != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._offeredElapsedOffset, fieldNumber: 20)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1266,6 +1289,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._user != rhs_storage._user {return false}
         if _storage._kindCode != rhs_storage._kindCode {return false}
         if _storage._version != rhs_storage._version {return false}
+        if _storage._offeredAt != rhs_storage._offeredAt {return false}
+        if _storage._offeredElapsedOffset != rhs_storage._offeredElapsedOffset {return false}
         return true
       }
       if !storagesAreEqual {return false}

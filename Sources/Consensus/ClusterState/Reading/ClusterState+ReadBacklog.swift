@@ -1,9 +1,10 @@
 extension ClusterState {
     /// The wall time since which the queue's oldest job has waited for a worker. Nil if none waits.
     public func oldestJobWall(tenant: String, queue: String) -> UInt64? {
-        let start = JobIndex.Arrival(queue: BytesKey([tenant.utf8, queue.utf8]), wall: 0)
+        let start = JobIndex.Arrival(queue: BytesKey([tenant.utf8, queue.utf8]), clusterTime: 0, elapsed: 0)
         let first = indexes.jobs.arrivals.from(start).first { _ in true }
-        return first?.key.queue == start.queue ? first?.key.wall : nil
+        guard let arrival = first?.key, arrival.queue == start.queue else { return nil }
+        return offeredWall(clusterTime: arrival.clusterTime, elapsed: arrival.elapsed)
     }
 
     /// The number of waiting jobs that none of these workers can run, by agent. Reads no task.

@@ -27,9 +27,12 @@ struct JobIndex: Sendable {
     /// A time at which jobs of a queue started to wait.
     struct Arrival: Comparable, Sendable {
         var queue: BytesKey
-        var wall: UInt64
+        var clusterTime: UInt64
+        var elapsed: UInt64
 
-        static func < (left: Arrival, right: Arrival) -> Bool { (left.queue, left.wall) < (right.queue, right.wall) }
+        static func < (left: Arrival, right: Arrival) -> Bool {
+            (left.queue, left.clusterTime, left.elapsed) < (right.queue, right.clusterTime, right.elapsed)
+        }
     }
 
     /// The number of waiting jobs by arrival. With priorities, the oldest job need not be the first in `waiting`.
@@ -64,7 +67,8 @@ struct JobIndex: Sendable {
             let turn = Turn(user: UserKey(job.user), place: place)
             if sign > 0 { turns.insert(turn) } else { turns.remove(turn) }
             waitingCounts.add(sign, to: jobClass)
-            arrivals.add(sign, to: Arrival(queue: jobClass.queue, wall: job.offeredWall))
+            let arrival = Arrival(queue: jobClass.queue, clusterTime: job.offeredAt, elapsed: job.offeredElapsed)
+            arrivals.add(sign, to: arrival)
         }
         if count == QueueCounts() {
             counts.removeValue(forKey: jobClass.queue)
@@ -128,7 +132,8 @@ extension JobRecord {
 
     /// Compares the fields that `JobIndex` reads. A checkpoint changes none of them.
     fileprivate func isIndexed(like other: JobRecord) -> Bool {
-        step == other.step && dueAt == other.dueAt && resumeAt == other.resumeAt && offeredWall == other.offeredWall
+        step == other.step && dueAt == other.dueAt && resumeAt == other.resumeAt
+            && offeredAt == other.offeredAt && offeredElapsed == other.offeredElapsed
             && needsProtocolTwo == other.needsProtocolTwo && leaseID == other.leaseID && Bytes.equal(queue, other.queue)
             && Bytes.equal(agent, other.agent) && Bytes.equal(user, other.user)
             && kindCode == other.kindCode && Bytes.equal(version, other.version)

@@ -33,7 +33,7 @@ public struct CheckpointRestorer: Sendable {
             // A resumed task still needs its parts, however long PostgreSQL has been down.
             guard cluster.state.restoringCount == 0 else { return .sleep(Self.expiryInterval) }
             guard cluster.state.keepsJournal, let identity = ClusterIdentity(cluster.state) else { return .idle }
-            let settled = cluster.clockReading.expiryCutoff(days: UInt32(clamping: policy.resumeDays))
+            let settled = cluster.clockReading.settled
             while !Task.isCancelled, try await store.removeExpiredParts(atWall: settled, of: identity) > 0 {}
             return .sleep(Self.expiryInterval)
         }
@@ -55,7 +55,7 @@ public struct CheckpointRestorer: Sendable {
         command.part = task.record.restore.nextPart
         let parts: [[UInt8]]
         do throws(JournalStore.ResumeError) {
-            parts = try await store.resumeParts(of: task.key, in: identity, vault: policy.vault, includesExpired: true)
+            parts = try await store.resumeParts(of: task.key, in: identity, vault: policy.vault)
         } catch {
             switch error {
             case .store(let cause): throw cause

@@ -13,7 +13,7 @@ public final class JournalRecorder: Sendable {
     public let policy: JournalPolicy
     /// Nil without PostgreSQL.
     public let store: JournalStore?
-    let clock: @Sendable () -> WallTime
+    public let clock: @Sendable () -> WallTime
     private let clusterState: @Sendable () -> ClusterState
     private let writer: BufferedWriter<JournalBuffer>
     /// The IDs of messages that are recorded, by a hash of the task and the unredacted message.

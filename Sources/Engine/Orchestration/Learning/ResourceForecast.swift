@@ -19,7 +19,8 @@ public struct ResourceForecast: Sendable {
 
     /// - Parameter now: in seconds since 1970.
     public init(_ learned: LearnedModels, _ state: ClusterState, now: UInt64, horizonMinutes: Int) {
-        demand = Forecast(learned.models.demand, now: now, horizonMinutes: horizonMinutes)
+        let time = state.clock(atWall: now * 1_000_000).forecastTime
+        demand = Forecast(learned.models.demand, now: time / 1_000_000, horizonMinutes: horizonMinutes)
         let slots = state.nodes.filter { $0.status == .available && $0.record.slots > 0 }.map { Int($0.record.slots) }
         slotsPerNode = max(1, slots.reduce(0, +) / max(1, slots.count))
         let counts = state.counts

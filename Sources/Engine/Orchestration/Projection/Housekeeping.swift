@@ -114,6 +114,8 @@ public struct Housekeeping: Sendable {
         let found = try await maintenance.expiredTasks(before: cutoff, after: last, of: identity)
         // A strong read, so that a deposed leader does not overlook a task that needs one of these.
         guard !found.isEmpty, let state = try? await cluster.read(.strong) else { return 0 }
+        // The clock may have been set back during the query.
+        guard UInt64(clamping: cutoff.microsecondsSince1970) <= state.tasksExpiredWall else { return 0 }
         let tasks = found.filter { !state.isNeeded($0.key, parentID: $0.parentID) }.map(\.key)
         let traced = tasks.filter(cluster.state.hasTraces)
         if let tenant = traced.first?.tenant {

@@ -61,23 +61,10 @@ extension ClusterState {
         WallDay(containing: clock(atWall: UInt64(clamping: now.microsecondsSince1970)).latest)
     }
 
-    /// Each month has its own rows, which a correction cannot merge. So the month ignores a jump until it has settled.
+    /// The month ignores a jump until it has settled, so that a wrong clock does not renew the monthly limits.
     func spendingMonth(at now: WallTime) -> CalendarMonth {
         CalendarMonth(containing: clock(atWall: UInt64(clamping: now.microsecondsSince1970)).steady)
     }
-}
-
-/// A month in UTC.
-struct CalendarMonth {
-    /// Such as 203001 for January 2030.
-    let number: Int
-
-    init(containing wallMicroseconds: UInt64) {
-        let text = WallTime(microsecondsSince1970: Int64(clamping: wallMicroseconds)).rfc3339
-        number = Int(text.prefix("YYYY-MM".count).filter { $0 != "-" }) ?? 0
-    }
-
-    func row(of holderID: String) -> String { "\(number)/\(holderID)" }
 }
 
 extension Quota {

@@ -3,15 +3,17 @@ package import ClusterState
 package import Orchestration
 import Secrets
 import Storage
+import Telemetry
 
 extension JournalRecorder {
     /// What PostgreSQL keeps for the resume of a task; nil if it has nothing, or if that has expired.
     package func resumeParts(of task: TaskKey, in state: ClusterState) async throws(Problem) -> [ResumePart]? {
         guard let store, let identity = ClusterIdentity(state) else { return nil }
+        let settled = state.clock(atWall: UInt64(clamping: clock().microsecondsSince1970)).settled
         return try await Problem.offLoop { [vault = policy.vault] () -> [ResumePart]? in
             let stored: [[UInt8]]
             do throws(JournalStore.ResumeError) {
-                stored = try await store.resumeParts(of: task, in: identity, vault: vault, includesExpired: false)
+                stored = try await store.resumeParts(of: task, in: identity, vault: vault, unexpiredAt: settled)
             } catch {
                 switch error {
                 case .store(let cause): throw Problem(cause)

@@ -34,7 +34,7 @@ enum LearningMetrics {
         registry.gauge(
             "amas_recommended_nodes", help: "Nodes with slots that the forecast for the next 15 minutes needs.",
             sampledBy: {
-                let now = UInt64(clamping: WallTime.system().microsecondsSince1970 / 1_000_000)
+                let now = UInt64(clamping: cluster.wallTime.microsecondsSince1970 / 1_000_000)
                 let forecast = ResourceForecast(
                     learner.current, cluster.state, now: now, horizonMinutes: ResourceForecast.defaultMinutes)
                 return Double(forecast.recommendedNodes)

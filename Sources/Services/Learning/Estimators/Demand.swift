@@ -10,6 +10,8 @@ public struct Demand: Archived {
 
         init(periods: Int) { sums = Array(repeating: .zero, count: periods) }
 
+        var oldest: Int { Int(newest) - sums.count + 1 }
+
         subscript(period: Int) -> Usage {
             period >= 0 && period <= newest && period > Int(newest) - sums.count ? sums[period % sums.count] : .zero
         }
@@ -68,7 +70,11 @@ public struct Demand: Archived {
     public mutating func forget(after now: UInt64) {
         let minute = Int(UInt32(clamping: now / 60))
         minutes.forget(after: minute)
+        let oldestHour = hours.oldest
         hours.forget(after: minute / 60)
+        guard hours.oldest < oldestHour else { return }
+        // The displaced hours are unknown, and must not count as hours without demand.
+        firstMinute = UInt32(min(minute, max(Int(firstMinute), oldestHour * 60)))
     }
 
     /// Takes the other's periods where it has seen more tasks.

@@ -28,8 +28,9 @@ struct JournalBatch: Sendable {
                 !keepsStoredParts && (record.isResumable || record.attempt > 1 || record.checkpointFileBytes > 0)
             guard replacesValues || record.hasStream || record.checkpoints > 0 || record.notes > 0 else { return nil }
             key = task.key
-            completedAt = WallTime(stored: record.completedWall)
-            resumableUntil = WallTime(stored: min(record.completedWall, 1 << 60) + UInt64(policy.resumeDays) * day)
+            let completed = state.clock.lifetimeStart(of: record.completedWall)
+            completedAt = WallTime(stored: completed)
+            resumableUntil = WallTime(stored: min(completed, 1 << 60) + UInt64(policy.resumeDays) * day)
             let journal = StateJournal(task, in: state, policy: policy)
             for row in journal.rows { entries.append(try journal.entry(row, in: state)) }
             stream = StreamSQL.stream(of: task, in: state)

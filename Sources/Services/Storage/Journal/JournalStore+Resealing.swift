@@ -49,7 +49,7 @@ extension JournalStore {
     ) async throws(ResumeError) -> [ValueFile] {
         let encoded: [[UInt8]]
         do throws(ResumeError) {
-            encoded = try await resumeParts(of: task, in: cluster, vault: vault, includesExpired: true)
+            encoded = try await resumeParts(of: task, in: cluster, vault: vault)
         } catch {
             guard case .missing = error else { throw error }
             return []
@@ -67,7 +67,7 @@ extension JournalStore {
     public func resealParts(
         of task: TaskKey, exceptKey keyID: String, in cluster: ClusterIdentity, vault: SecretVault
     ) async throws(ResumeError) -> Bool {
-        let parts = try await sealedParts(of: task, in: cluster, includesExpired: true)
+        let parts = try await sealedParts(of: task, in: cluster)
         var hasReplaced = false
         for (number, part) in parts.enumerated() where part.keyID != keyID {
             let resealed: SealedBytes

@@ -95,11 +95,11 @@ public struct JournalStore: Sendable {
     }
 
     /// The encoded `ResumePart`s of a task, in order.
-    /// - Parameter includesExpired: for a resume that was accepted before they expired.
+    /// - Parameter settled: the settled time, to leave out expired parts. By default they are included.
     public func resumeParts(
-        of task: TaskKey, in cluster: ClusterIdentity, vault: SecretVault?, includesExpired: Bool
+        of task: TaskKey, in cluster: ClusterIdentity, vault: SecretVault?, unexpiredAt settled: UInt64 = 0
     ) async throws(ResumeError) -> [[UInt8]] {
-        let sealed = try await sealedParts(of: task, in: cluster, includesExpired: includesExpired)
+        let sealed = try await sealedParts(of: task, in: cluster, unexpiredAt: settled)
         guard !sealed.isEmpty else { throw .missing }
         var parts: [[UInt8]] = []
         do throws(SecretError) {
@@ -114,13 +114,13 @@ public struct JournalStore: Sendable {
     }
 
     func sealedParts(
-        of task: TaskKey, in cluster: ClusterIdentity, includesExpired: Bool
+        of task: TaskKey, in cluster: ClusterIdentity, unexpiredAt settled: UInt64 = 0
     ) async throws(ResumeError) -> [SealedBytes] {
         let statement = PostgresStatement(
             """
-            SELECT key_id, data FROM task_resumes WHERE tenant = $1 AND task_id = $2 AND ($3 OR expires_at > now())
-            ORDER BY part
-            """, [.text(task.tenant.storable), .text(task.id), .bool(includesExpired)])
+            SELECT key_id, data FROM task_resumes
+            WHERE tenant = $1 AND task_id = $2 AND expires_at > least(now(), $3::timestamptz) ORDER BY part
+            """, [.text(task.tenant.storable), .text(task.id), .timestamptz(WallTime(stored: settled))])
         do throws(StorageError) {
             return try await pool.rows(statement, of: cluster, operation: "resume_read", timeout: Self.partsTimeout)
                 .decoded { row throws(PostgresError) in

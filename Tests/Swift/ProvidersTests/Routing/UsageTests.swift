@@ -93,7 +93,7 @@ struct UsageTests {
         }
     }
 
-    @Test("a token bucket drains, ignores old readings and continues into a new month")
+    @Test("a token bucket drains, ignores old readings and follows the month in both directions")
     func bucket() {
         let start = ContinuousClock.now
         var used = Quota.Used()
@@ -101,7 +101,7 @@ struct UsageTests {
         var bucket = TokenBucket(used, at: start)
         let steps: [(seconds: Int, month: Int, tokens: Int, level: Double)] = [
             (0, 0, 5_900, 900), (30, 0, 5_900, 600), (30, 0, 5_000, 600), (30, 1, 50, 650), (30, 0, 5_900, 650),
-            (600, 1, 60, 10),
+            (600, 1, 60, 10), (660, 0, 5_960, 0), (660, 0, 6_000, 40),
         ]
         for step in steps {
             used.month = step.month
