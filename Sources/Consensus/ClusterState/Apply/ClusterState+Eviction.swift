@@ -13,6 +13,7 @@ extension ClusterState {
         var tombstone = TombstoneRecord()
         tombstone.statusCode = record.statusCode
         tombstone.revision = record.revision
+        if supportsRewrites { tombstone.attempt = record.attempt }
         tombstone.expiresAt = position.now.adding(milliseconds: settings.tombstoneMilliseconds).microseconds
         indexes.tombstoneChanged(key, from: tables.tombstones[key], to: tombstone)
         tables.tombstones.put(tombstone, at: key, &entry.changes)

@@ -1500,6 +1500,9 @@ public nonisolated struct TombstoneRecord: Sendable {
 
   public var expiresAt: UInt64 = 0
 
+  /// The task's last attempt, which identifies its run (since 13).
+  public var attempt: UInt32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -3918,7 +3921,7 @@ nonisolated extension StepReference: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TombstoneRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}revision\0\u{3}expires_at\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}revision\0\u{3}expires_at\0\u{1}attempt\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3929,6 +3932,7 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 1: try { try decoder.decodeSingularEnumField(value: &self.statusCode) }()
       case 2: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.expiresAt) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.attempt) }()
       default: break
       }
     }
@@ -3944,6 +3948,9 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.expiresAt != 0 {
       try visitor.visitSingularUInt64Field(value: self.expiresAt, fieldNumber: 3)
     }
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt32Field(value: self.attempt, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3951,6 +3958,7 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.statusCode != rhs.statusCode {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.expiresAt != rhs.expiresAt {return false}
+    if lhs.attempt != rhs.attempt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -78,8 +78,11 @@ extension ClusterState {
         guard let record = tables.tombstones[key], !isDeleted(key),
             let status = TaskStatus(rawValue: UInt8(truncatingIfNeeded: record.statusCode.rawValue))
         else { return nil }
-        return Tombstone(status: status, revision: Revision(rawValue: record.revision))
+        return Tombstone(status: status, revision: Revision(rawValue: record.revision), attempt: record.attempt)
     }
+
+    /// The keys of all tasks that have a tombstone.
+    public var tombstoneKeys: [TaskKey] { tables.tombstones.rows.map { $0.key } }
 
     /// Tasks that were evicted with a change after `revision`, in the order of their keys: what PostgreSQL lacks and this state can
     /// not give back, if PostgreSQL has nothing newer than that. Walks over all tombstones.

@@ -45,8 +45,11 @@ public struct TaskPage: Sendable {
 public struct Tombstone: Equatable, Sendable {
     public let status: TaskStatus
     public let revision: Revision
+    /// The task's last attempt. 0 if it was evicted before state machine version 13.
+    public let attempt: UInt32
 
-    public init(status: TaskStatus, revision: Revision) {
+    public init(status: TaskStatus, revision: Revision, attempt: UInt32) {
+        self.attempt = attempt
         self.status = status
         self.revision = revision
     }

@@ -59,11 +59,13 @@ struct PackedRow<Record: SwiftProtobuf.Message & Sendable>: TableRow {
 struct TombstoneRow: TableRow {
     private let revision: UInt64
     private let expiresAt: UInt64
+    private let attempt: UInt32
     private let statusCode: UInt8
     private let length: UInt8
 
     init(_ record: TombstoneRecord, encoded: ArraySlice<UInt8>) {
         (revision, expiresAt) = (record.revision, record.expiresAt)
+        attempt = record.attempt
         statusCode = UInt8(truncatingIfNeeded: record.statusCode.rawValue)
         length = UInt8(truncatingIfNeeded: encoded.count)
     }
@@ -72,6 +74,7 @@ struct TombstoneRow: TableRow {
         var record = TombstoneRecord()
         if let code = TaskStatusCode(rawValue: Int(statusCode)) { record.statusCode = code }
         (record.revision, record.expiresAt) = (revision, expiresAt)
+        record.attempt = attempt
         return record
     }
 

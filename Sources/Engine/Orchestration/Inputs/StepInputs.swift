@@ -111,6 +111,9 @@ struct StepInputs: InputOwner {
             guard let key = TaskKey(tenant: tenant, id: spec.baselineTaskID),
                 let task = try await EarlierResults(state: run.cluster.state, archive: run.archive).task(key)
             else { throw AgentError.unreadable(path: name, reason: "the task no longer exists") }
+            guard !task.isLostInRecovery else {
+                throw AgentError.unreadable(path: name, reason: "its result was lost with PostgreSQL's data")
+            }
             let findings = try await TaskFindings(of: task, in: services.files)
             var titles: [String: String] = [:]
             try await findings.read {

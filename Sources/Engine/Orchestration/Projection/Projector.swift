@@ -32,7 +32,7 @@ public final class Projector: Sendable {
         public var gatheringPause = Duration.milliseconds(200)
         /// A `Persisted` that has not shown after this is proposed again by writing again.
         public var confirmationPause = Duration.seconds(2)
-        /// Until a search for stranded tasks that has failed is repeated.
+        /// Until a search for stranded tasks is repeated.
         public var strandedPause = Duration.seconds(120)
         /// How often an idle projector checks that PostgreSQL has not gone back in time.
         public var verificationPause = Duration.seconds(1)
@@ -66,6 +66,7 @@ public final class Projector: Sendable {
         /// Waits for its confirmation: a state that has diverged would strand valid tasks.
         var uncompared: ClusterState?
         var comparisonAt: ContinuousClock.Instant? = .now
+        var hasCompared = false
     }
 
     private struct Progress {
@@ -261,7 +262,10 @@ public final class Projector: Sendable {
         }
         guard let compared = cursor.uncompared, compared.index <= confirmed else { return }
         cursor.uncompared = nil
-        if await !endStranded(in: compared) { cursor.comparisonAt = .now + limits.strandedPause }
+        let hasSucceeded = await endStranded(in: compared)
+        // The second search finds the tasks that were evicted before the rewind had reached them.
+        if !hasSucceeded || !cursor.hasCompared { cursor.comparisonAt = .now + limits.strandedPause }
+        cursor.hasCompared = true
     }
 
     /// Has what PostgreSQL had after the watermark offered again.

@@ -86,8 +86,10 @@ package struct TaskReader: RequestHandler {
             return .success(nil)
         }
         do throws(StorageError) {
-            return .success(
-                try await store.task(key, of: identity).flatMap { $0.isExpired(in: cluster.state) ? nil : $0 })
+            let tombstone = cluster.state.tombstone(key)
+            let task = try await store.task(key, of: identity)
+            try task?.checkOutcome(against: tombstone)
+            return .success(task.flatMap { $0.isExpired(in: cluster.state) ? nil : $0 })
         } catch {
             logger.debug("task store query failed", metadata: ["error": "\(error)"])
             return .failure(Problem(error))

@@ -66,7 +66,10 @@ struct NodeStores {
         let tasks = history.tasks
         return { (key) async throws(StorageError) in
             guard let identity = ClusterIdentity(cluster.state), !cluster.state.isDeleted(key) else { return nil }
-            return try await tasks.task(key, of: identity)
+            let tombstone = cluster.state.tombstone(key)
+            let task = try await tasks.task(key, of: identity)
+            try task?.checkOutcome(against: tombstone)
+            return task
         }
     }
 }

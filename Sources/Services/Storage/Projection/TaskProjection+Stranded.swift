@@ -18,13 +18,17 @@ extension TaskProjection {
         SELECT * FROM unfinished WHERE id > $1 AND revision < $2 ORDER BY id LIMIT $3
         """
 
+    static let lostDetails = """
+        jsonb_build_object('reason', '\(StoredTask.lostInRecovery)',
+            'message', 'the cluster or its database was recovered without this task or its result; it may have run')
+        """
+
     /// The new revision tells whoever polls with an ETag, and spares a row that another projector has written meanwhile.
     private static let ending = """
         WITH ended AS (
-            UPDATE tasks t SET status = s.status, revision = s.revision, completed_at = now(), updated_at = now(),
-                error_details = jsonb_build_object('reason', '\(StoredTask.lostInRecovery)',
-                    'message', 'the cluster or its database was recovered without this task or its result; it may have run')
-            FROM unnest($1::bigint[], $2::text[], $3::bigint[]) AS s (id, status, revision)
+            UPDATE tasks t SET status = 'cancelled', revision = s.revision, completed_at = now(), updated_at = now(),
+                error_details = \(lostDetails)
+            FROM unnest($1::bigint[], $2::bigint[]) AS s (id, revision)
             WHERE t.id = s.id AND t.revision < s.revision RETURNING t.tenant, t.task_id
         )
         UPDATE task_executions e SET status = 'interrupted', completed_at = now() FROM ended
@@ -34,22 +38,21 @@ extension TaskProjection {
     private struct Stranded {
         let id: Int64
         let key: TaskKey
-        let status: TaskStatus
         let revision: Revision
 
-        /// Nil if the log will write the row again.
+        /// Nil if the log will write the row again, or if it is outdated.
         init?(_ row: PostgresRow, in state: ClusterState) throws(PostgresError) {
             guard let key = TaskKey(tenant: try row.decode("tenant"), id: try row.decode("task_id")) else { return nil }
             let written = Revision(rawValue: try row.unsigned("revision"))
             // One that has ended before its row was written has been run again by a former generation.
             if let task = state.task(key), !task.status.isTerminal || task.revision >= written { return nil }
-            let known = state.tombstone(key).flatMap { $0.revision > written ? $0 : nil }
+            if let tombstone = state.tombstone(key), tombstone.revision > written { return nil }
             (id, self.key) = (try row.decode("id"), key)
-            (status, revision) = (known?.status ?? .cancelled, known?.revision ?? state.revision)
+            revision = state.revision
         }
     }
 
-    /// Ends the stranded rows, so that nobody waits for them for ever: as their tombstones say, or else as cancelled. Finds none in
+    /// Ends the stranded and outdated rows, so that nobody waits for them for ever: as their tombstones say, or else as cancelled. Finds none in
     /// a sound database. After a failure some may be ended; a repetition does the rest.
     ///
     /// - Parameter state: one that a quorum has confirmed. Rows that are newer than it are left alone.
@@ -59,6 +62,7 @@ extension TaskProjection {
         guard let cluster = ClusterIdentity(state) else { return [] }
         var (last, ended): (Int64, [TaskKey]) = (0, [])
         do throws(PostgresError) {
+            ended = try await markOutdated(in: state, of: cluster)
             while true {
                 let rows = try await pool.query(
                     Self.unfinished, [.int8(last), .int8(state.revision.stored), .int8(Int64(limits.unfinishedRows))],
@@ -81,7 +85,7 @@ extension TaskProjection {
 
     private func end(_ rows: ArraySlice<Stranded>, of cluster: ClusterIdentity) async throws(PostgresError) {
         let values: [PostgresValue] = [
-            .int8Array(rows.map(\.id)), .textArray(rows.map(\.status.name)), .int8Array(rows.map(\.revision.stored)),
+            .int8Array(rows.map(\.id)), .int8Array(rows.map(\.revision.stored)),
         ]
         _ = try await pool.pipeline(
             [
