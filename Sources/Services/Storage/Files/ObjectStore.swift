@@ -52,7 +52,19 @@ public final class ObjectStore: Sendable {
 
     /// Checks the connection, the credentials and the bucket without changing anything.
     public func checkReading() async throws(StorageError) {
-        _ = try await get(settings.prefix + "absent", sha256: S3Bucket.digest(of: []))
+        do throws(ObjectStoreFault) {
+            try await checkAbsentKey()
+        } catch {
+            throw record(error, of: .get)
+        }
+    }
+
+    /// A proxy's maintenance page has the status 200 for every key, even for one that was never written.
+    private func checkAbsentKey() async throws(ObjectStoreFault) {
+        try await client.send(.get, settings.prefix + "absent") { reply throws(ObjectStoreFault) -> Void in
+            guard let error = S3ErrorResponse(reply) else { throw .notFromStore }
+            guard error.isMissingObject else { throw .response(error) }
+        }
     }
 
     /// Also writes a small object, reads it back and deletes it.
@@ -94,12 +106,15 @@ public final class ObjectStore: Sendable {
         }
     }
 
-    /// Returns nil only if the store reports that it has no such object, or returns other bytes twice.
+    /// Returns nil only if the store reports that it has no such object, or returns other bytes twice while it works.
     func get(_ key: String, sha256: String) async throws(StorageError) -> [UInt8]? {
         do throws(ObjectStoreFault) {
             var content = try await read(key, sha256: sha256)
             // A damaged file fails its task for good, and the damage may have happened in transit.
-            if case .different = content { content = try await read(key, sha256: sha256) }
+            if case .different = content {
+                try await checkAbsentKey()
+                content = try await read(key, sha256: sha256)
+            }
             guard case .intact(let bytes) = content else { return nil }
             return bytes
         } catch {
@@ -112,6 +127,8 @@ public final class ObjectStore: Sendable {
         do throws(ObjectStoreFault) {
             try await client.send(.delete, key) { reply throws(ObjectStoreFault) -> Void in
                 if let error = S3ErrorResponse(reply), !error.isMissingObject { throw .response(error) }
+                // S3 sends 204. A proxy's page must not count as a deletion.
+                if reply.status == 200, !reply.body.isEmpty { throw .notFromStore }
             }
             return nil
         } catch {

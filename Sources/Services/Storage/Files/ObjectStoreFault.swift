@@ -6,11 +6,13 @@ enum ObjectStoreFault: Error, Equatable, CustomStringConvertible {
     case response(S3ErrorResponse)
     /// The store has acknowledged a write, and then returned other bytes or none.
     case notStored
+    /// The response has a success status, but no working store would send it.
+    case notFromStore
 
     /// Whether another attempt may succeed.
     var isTransient: Bool {
         switch self {
-        case .notStored: true
+        case .notStored, .notFromStore: true
         case .response(let response): response.isTransient
         case .transport(let error):
             switch error {
@@ -24,6 +26,7 @@ enum ObjectStoreFault: Error, Equatable, CustomStringConvertible {
         switch self {
         case .transport(let error): return Self.text(of: error)
         case .notStored: return "the store acknowledged a write, but does not return its bytes"
+        case .notFromStore: return "the response is not from an S3 store; check files.s3.endpoint and its proxy"
         case .response(let response):
             let text = response.code.isEmpty ? "HTTP \(response.status)" : "HTTP \(response.status) \(response.code)"
             return Self.remedies[response.code].map { "\(text); \($0)" } ?? text
