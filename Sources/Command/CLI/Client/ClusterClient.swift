@@ -158,7 +158,9 @@ struct ClusterClient: Sendable {
     }
 
     /// Hands on the body of a GET, of any length, as it comes from the first endpoint that begins to give it.
-    func download(_ path: String, into take: ([UInt8]) throws -> Void) async throws(CommandFailure) {
+    func download(
+        _ path: String, into take: ([UInt8]) throws -> Void, onHeaders: ([HTTPHeader]) -> Void = { _ in }
+    ) async throws(CommandFailure) {
         let token = try await credential.token(timeout: timeout)
         let headers = token.map { [HTTPHeader("authorization", prefix: "Bearer ", secret: $0)] } ?? []
         let deadlines = EgressDeadlines(firstByte: timeout, idle: timeout, total: Self.longestDownload)
@@ -183,6 +185,7 @@ struct ClusterClient: Sendable {
                     continue
                 }
                 hasBegun = true
+                onHeaders(head.headers)
                 for try await piece in response.body { try take(piece) }
                 return
             } catch let error as EgressError {

@@ -61,15 +61,13 @@ struct UsageCommand: ParsableCommand {
             let query = selection.query(adding: [("group_by", groupBy)])
             if selection.csv { return try await printCSV("\(path)/export\(query)", options) }
             let report = try await options.client().request(.get, path + query).body
+            if report["complete"]?.boolValue == false { noteLostCalls() }
             guard options.output == .table else { return TaskPrinting.printJSON(report) }
             var total = report["totals"]?.objectValue ?? [:]
             total[groupBy] = "(total)"
             printTable(
                 (report["groups"]?.arrayValue ?? []) + [JSONValue(members: total)],
                 [groupBy, "calls", "failed_calls", "input_tokens", "cached_input_tokens", "output_tokens", "cost_usd"])
-            if report["complete"]?.boolValue == false {
-                Terminal.error("note: the sums may be too low: PostgreSQL has lost model calls from this time range")
-            }
         }
     }
 
@@ -84,6 +82,7 @@ struct UsageCommand: ParsableCommand {
             let query = selection.query(adding: [("task_id", task), ("limit", selection.csv ? nil : String(limit))])
             if selection.csv { return try await printCSV("\(path)/calls/export\(query)", options) }
             let page = try await options.client().request(.get, "\(path)/calls\(query)").body
+            if page["complete"]?.boolValue == false { noteLostCalls() }
             guard options.output == .table else { return TaskPrinting.printJSON(page) }
             let calls = page["calls"]?.arrayValue ?? []
             var columns = [
@@ -100,7 +99,13 @@ struct UsageCommand: ParsableCommand {
             guard Terminal.write(bytes, to: STDOUT_FILENO) else {
                 throw CommandFailure(code: .failed, message: "cannot write to standard output")
             }
+        } onHeaders: { headers in
+            if headers["X-Amas-Complete"] == "false" { noteLostCalls() }
         }
+    }
+
+    private static func noteLostCalls() {
+        Terminal.error("note: the sums may be too low: PostgreSQL has lost model calls from this time range")
     }
 
     static func printTable(_ rows: [JSONValue], _ columns: [String]) {

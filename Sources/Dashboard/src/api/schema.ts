@@ -2076,6 +2076,7 @@ export interface Schemas {
   };
   "UsageCallList": {
     "calls": Array<Schemas["UsageCall"]>;
+    "complete": boolean;
     "next_cursor": string | null;
   };
   "UsageGroup": {

@@ -13,6 +13,8 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
     private static let mostGroups = 10_000
     private static let exportPageCalls = 2_000
     private static let csvType = "text/csv; charset=utf-8"
+    /// The CSV exports' form of the field `complete`.
+    private static let completeHeader = HTTPField.Name.known("X-Amas-Complete")
 
     package let context: APIContext
     let database: HistoryReader
@@ -62,6 +64,8 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
         ]
     }
 
+    package var exposedHeaders: [String] { [Self.completeHeader.rawName] }
+
     package var schemas: [NamedSchema] {
         let names = Dictionary(
             uniqueKeysWithValues: UsageGrouping.all.map { ($0.name, Schemas.nullable(Schemas.string)) })
@@ -71,6 +75,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
         ]
         let page = [
             "calls": Schemas.list(of: Schemas.reference("UsageCall")), "next_cursor": Schemas.nullable(Schemas.string),
+            "complete": Schemas.boolean,
         ]
         return [
             ("UsageGroup", Schemas.record(UsageTable.totals.properties, optional: names)),
@@ -94,15 +99,19 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
     }
 
     private func export(_ call: Call) async throws(Problem) -> Answer {
-        let (grouping, _, groups, _) = try await report(call)
+        let (grouping, _, groups, isComplete) = try await report(call)
         let table = UsageTable.groups(by: grouping)
-        return .text(table.csvHeader + table.csv(groups), type: Self.csvType)
+        var answer = Answer.text(table.csvHeader + table.csv(groups), type: Self.csvType)
+        answer.headers[Self.completeHeader] = String(isComplete)
+        return answer
     }
 
     private func listCalls(_ call: Call) async throws(Problem) -> Answer {
         let limit = try call.limit(limits)
         let cursor = try cursor(call)
-        let found = try await calls(try await query(call), call, before: cursor, limit: limit + 1)
+        let query = try await query(call)
+        let isComplete = try await hasAllCalls(query)
+        let found = try await calls(query, call, before: cursor, limit: limit + 1)
         let last = found.count > limit ? found[limit - 1].position : nil
         let next = last.map { "\($0.ended.microsecondsSince1970).\($0.id)" }
         let table = UsageTable.calls
@@ -110,6 +119,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
             json.name("calls")
             json.array(of: found.prefix(limit)) { table.write($1, to: &$0) }
             json.field("next_cursor", next)
+            json.field("complete", isComplete)
         }
         answer.link(next: next, of: call)
         return answer
@@ -118,8 +128,9 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
     /// A failure after the first page aborts the response, so that a client cannot take a part for the whole.
     private func exportCalls(_ call: Call) async throws(Problem) -> Answer {
         let query = try await query(call)
+        let isComplete = try await hasAllCalls(query)
         let first = try await calls(query, call, before: nil, limit: Self.exportPageCalls)
-        return .stream(type: Self.csvType) { write in
+        var answer = Answer.stream(type: Self.csvType) { write in
             let table = UsageTable.calls
             try await write(Array(table.csvHeader.utf8))
             var page = first
@@ -128,6 +139,15 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
                 guard page.count == Self.exportPageCalls else { return }
                 page = try await calls(query, call, before: last.position, limit: Self.exportPageCalls)
             }
+        }
+        answer.headers[Self.completeHeader] = String(isComplete)
+        return answer
+    }
+
+    /// False if PostgreSQL has lost calls from the query's time range.
+    private func hasAllCalls(_ query: UsageQuery) async throws(Problem) -> Bool {
+        try await database.query("usage reports") { (history, _) async throws(StorageError) in
+            try await history.usage.isComplete(query)
         }
     }
 
@@ -139,9 +159,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
             throw .badRequest("group_by", "must be one of \(UsageGrouping.all.map(\.name).joined(separator: ", "))")
         }
         let query = try await query(call)
-        let isComplete = try await database.query("usage reports") { (history, _) async throws(StorageError) in
-            try await history.usage.isComplete(query)
-        }
+        let isComplete = try await hasAllCalls(query)
         let found = try await database.query("usage reports") { (history, cluster) async throws(StorageError) in
             try await history.usage.groups(query, by: grouping, limit: Self.mostGroups + 1, of: cluster)
         }
