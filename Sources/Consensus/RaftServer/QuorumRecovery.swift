@@ -70,6 +70,8 @@ public struct QuorumRecovery: Sendable {
         init(_ configuration: RaftServerConfiguration, _ machine: some ReplicatedStateMachine) throws(ServerStartError)
         {
             let recovery = try ServerRecovery.run(configuration, machine: machine)
+            // The machine may outlive this call, and must not keep the directory locked.
+            defer { recovery.payloads.close() }
             let restored = recovery.restored
             let ahead = restored.entries.filter { $0.index > restored.snapshot.position.index }
             var crashes = recovery.crashes

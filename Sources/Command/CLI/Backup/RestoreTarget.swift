@@ -11,7 +11,7 @@ struct RestoreTarget {
         var generation: UInt16
         /// The audit records of the changes since the backup, which the restore undoes.
         var undone: [String] = []
-        /// The tasks of the backup that have finished since.
+        /// The tasks of the backup that have changed since.
         var laterOutcomes: [LaterOutcome] = []
     }
 
@@ -66,6 +66,8 @@ struct RestoreTarget {
         if let database {
             findings.undone = try await undone(in: AuditQueries(pool: pool), of: database.cluster)
             findings.laterOutcomes = try await LaterOutcome.read(after: backup, from: pool, of: database.cluster)
+            let stillDeleted = Set(findings.laterOutcomes.filter(\.isDeleted).map { "task/\($0.taskID)" })
+            findings.undone.removeAll { stillDeleted.contains(AuditLine.member("resource", of: $0) ?? "") }
         }
         return findings
     }

@@ -106,9 +106,9 @@ struct BackupCommand: ParsableCommand {
             ).check()
             Terminal.output(BackupSummary(state: state).text(.table, file: file))
             if let table = findings.table { Terminal.output(table) }
-            if !findings.laterOutcomes.isEmpty {
-                Terminal.output(
-                    "tasks that have finished since the backup and stay finished: \(findings.laterOutcomes.count)")
+            let finished = findings.laterOutcomes.count(where: \.hasFinished)
+            if finished > 0 {
+                Terminal.output("tasks that have finished since the backup and stay finished: \(finished)")
             }
             guard !dryRun else { return }
             let server = node.raftServer()

@@ -1,11 +1,15 @@
 import ArgumentParser
+import ClusterState
+import Logging
 import Node
 import Orchestration
+import Postgres
 import Raft
 import RaftServer
+import Storage
 
 /// The last resort: more voters are lost for good than the cluster tolerates.
-struct RecoverQuorumCommand: ParsableCommand {
+struct RecoverQuorumCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover-quorum",
         abstract: "Make a stopped node the only voter, after a majority of the voters is permanently lost.",
@@ -18,11 +22,16 @@ struct RecoverQuorumCommand: ParsableCommand {
     @OptionGroup var options: ConfigurationOptions
     @Flag(help: "Perform the recovery.") var confirm = false
 
-    func run() throws {
-        let server = try options.load().raftServer()
+    func run() async throws {
+        let node = try options.load()
+        let server = node.raftServer()
         let report: QuorumRecovery
         do throws(ServerStartError) {
-            report = confirm ? try QuorumRecovery.run(server) : try QuorumRecovery.inspect(server)
+            let found = try QuorumRecovery.inspect(server)
+            let outcomes = await laterOutcomes(after: found.state, node)
+            report = confirm ? try QuorumRecovery.run(server, laterOutcomes: outcomes) : found.report
+            let finished = outcomes.count(where: \.hasFinished)
+            if finished > 0 { Terminal.error("tasks that have finished since and stay finished: \(finished)") }
         } catch {
             throw CommandFailure(code: .failed, message: error.description)
         }
@@ -40,5 +49,24 @@ struct RecoverQuorumCommand: ParsableCommand {
                 only the others have
                 """
         )
+    }
+
+    /// A cluster must be recoverable while PostgreSQL is down, so a failure is only a warning.
+    private func laterOutcomes(after state: ClusterState, _ node: NodeConfiguration) async -> [LaterOutcome] {
+        guard state.supportsRewrites, let url = node.postgres, let cluster = ClusterIdentity(state) else { return [] }
+        var pool: PostgresPool?
+        var outcomes: [LaterOutcome] = []
+        do {
+            let opened = PostgresPool(
+                configuration: try PostgresConfiguration(connectionString: url), connections: 1,
+                logger: Logger(label: "amas.recovery") { _ in SwiftLogNoOpLogHandler() })
+            pool = opened
+            outcomes = try await LaterOutcome.read(after: state, from: opened, of: cluster)
+        } catch {
+            Terminal.error(
+                "warning: cannot read PostgreSQL, so tasks that finished after this log's end will run again: \(error)")
+        }
+        await pool?.close()
+        return outcomes
     }
 }

@@ -37,9 +37,13 @@ extension ClusterState {
 
     mutating func apply(_ command: GenerationRaised) -> Outcome {
         guard command.generation <= UInt32(UInt16.max) else { return .rejected(.invalid(field: "generation")) }
-        guard command.generation > UInt32(generation) else { return .rejected(.stale) }
-        changeCluster { $0.generation = command.generation }
-        pauseAutomation()
+        let isContinuation = command.generation == UInt32(generation) && !command.laterOutcomes.isEmpty
+        if !isContinuation {
+            guard command.generation > UInt32(generation) else { return .rejected(.stale) }
+            changeCluster { $0.generation = command.generation }
+            pauseAutomation()
+        }
+        adopt(command.laterOutcomes)
         return .done(count: 1)
     }
 

@@ -16,12 +16,17 @@ extension ClusterState {
             return .rejected(.overloaded(retryAfterSeconds: limits.overloadRetrySeconds))
         }
         if removeTask(key) != nil { entry.changedTasks.append(key) }
+        recordDeletion(of: key, by: command.requestedBy)
+        return .done(count: 1)
+    }
+
+    /// Call it after `makeRoomForDeletion`, for a task that has left the state.
+    mutating func recordDeletion(of key: TaskKey, by actor: String) {
         removeReferences(to: key)
         raiseArchiveVersion(of: key)
         var record = DeletionRecord()
-        (record.revision, record.deletedBy) = (currentRevision.rawValue, command.requestedBy)
+        (record.revision, record.deletedBy) = (currentRevision.rawValue, actor)
         putDeletion(record, at: key)
-        return .done(count: 1)
     }
 
     /// Removes what outlives a task in the state.
@@ -38,7 +43,7 @@ extension ClusterState {
     }
 
     /// The oldest deletion makes room once PostgreSQL has applied it, or if PostgreSQL has never stored anything.
-    private mutating func makeRoomForDeletion() -> Bool {
+    mutating func makeRoomForDeletion() -> Bool {
         guard tables.deletions.count >= limits.deletions, let oldest = indexes.deletions.first?.task else {
             return true
         }

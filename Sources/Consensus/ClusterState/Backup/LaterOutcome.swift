@@ -1,42 +1,45 @@
 import Raft
 import SwiftProtobuf
 
-/// How a task of a backup has finished since, according to PostgreSQL.
-public struct LaterOutcome: Sendable {
-    public let task: TaskKey
-    public let status: TaskStatus
-    public let revision: Revision
-    public let costMicroUSD: UInt64
+extension LaterOutcome {
+    public var task: TaskKey? { TaskKey(tenant: tenant, id: taskID) }
 
-    public init(task: TaskKey, status: TaskStatus, revision: Revision, costMicroUSD: UInt64) {
-        precondition(status.isTerminal, "only a finished task has an outcome")
-        self.task = task
-        self.status = status
-        self.revision = revision
-        self.costMicroUSD = costMicroUSD
+    public var status: TaskStatus? {
+        get { UInt8(exactly: statusCode.rawValue).flatMap { TaskStatus(rawValue: $0) } }
+        set { statusCode = newValue.flatMap { TaskStatusCode(rawValue: Int($0.rawValue)) } ?? .unspecified }
     }
+
+    /// Only a finished task can be deleted.
+    public var hasFinished: Bool { isDeleted || status?.isTerminal == true }
 }
 
 extension ClusterState {
     /// The keys of all tasks in the state.
     public var taskKeys: [TaskKey] { tables.tasks.rows.map { $0.key } }
 
-    /// Evicts the tasks, so that their rows in PostgreSQL stand, and continues the tasks that wait for them. It emits
-    /// no final events, because the former generation has done so.
+    /// Evicts the finished tasks, so that their rows in PostgreSQL stand, and continues the tasks that wait for them.
+    /// It emits no final events, because the former generation has done so.
+    /// - Parameter outcomes: with descendants before their ancestors.
     mutating func adopt(_ outcomes: [LaterOutcome]) {
+        for outcome in outcomes { adoptCosts(of: outcome) }
         // All are removed first, so that the outcome of one does not wake or fail another.
         var removed: [(key: TaskKey, old: TaskRecord, new: TaskRecord)] = []
-        for outcome in outcomes {
-            let key = outcome.task
-            guard let old = removeTask(key) else { continue }
+        for outcome in outcomes where outcome.hasFinished {
+            guard let key = outcome.task, let old = removeTask(key) else { continue }
             removeUploads(of: key)
             removeDocument(documentKey(key.tenant, DocumentName.start, key.id))
             if outcome.status != .failed { removeDeadLetter(key) }
             var new = old
-            new.status = outcome.status
-            new.revision = outcome.revision.rawValue
-            new.costMicroUsd = outcome.costMicroUSD
-            putTombstone(for: new, at: key)
+            if let status = outcome.status, !outcome.isDeleted {
+                new.status = status
+                new.revision = outcome.revision
+                new.attempt = outcome.attempt
+                putTombstone(for: new, at: key)
+            } else {
+                // Its dependents cannot have its result.
+                new.status = .failed
+                if machineVersion >= Self.deletionSince, makeRoomForDeletion() { recordDeletion(of: key, by: "") }
+            }
             removed.append((key, old, new))
         }
         for (key, old, new) in removed {
@@ -47,6 +50,25 @@ extension ClusterState {
             var work = WorkRecord()
             work.statusCode = new.statusCode
             addWork(.settle(key), work)
+        }
+    }
+
+    /// Money that was spent since counts against the budgets of the task and its ancestors, even if the work is repeated.
+    private mutating func adoptCosts(of outcome: LaterOutcome) {
+        guard let key = outcome.task, var record = tables.tasks[key] else { return }
+        if outcome.costMicroUsd > record.costMicroUsd {
+            let added = outcome.costMicroUsd - record.costMicroUsd
+            record.lateCostMicroUsd = record.lateCostMicroUsd.addingSaturated(added)
+            record.costMicroUsd = outcome.costMicroUsd
+            putTask(record, at: key)
+        }
+        guard outcome.descendantCostMicroUsd > record.descendantCostMicroUsd else { return }
+        // The descendants in the state have added theirs, so the rest is from new or deleted ones.
+        let rest = outcome.descendantCostMicroUsd - record.descendantCostMicroUsd
+        for payer in [key] + record.ancestors(of: key) {
+            guard var charged = tables.tasks[payer] else { continue }
+            charged.descendantCostMicroUsd = charged.descendantCostMicroUsd.addingSaturated(rest)
+            putTask(charged, at: payer)
         }
     }
 }

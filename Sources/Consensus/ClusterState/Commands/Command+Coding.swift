@@ -64,6 +64,7 @@ extension Command {
         case .submitTask(let command) where !command.evidence.isEmpty: ClusterState.evidenceSince
         case .executeTask(let command) where !command.evidence.isEmpty || command.hasArchive: ClusterState.evidenceSince
         case .nodeLeft(let command) where command.departureCode == .silent: ClusterState.silenceSince
+        case .generationRaised(let command) where !command.laterOutcomes.isEmpty: ClusterState.rewritesSince
         case .persisted(let command) where command.throughAudit > 0: ClusterState.accessSince
         case .agentDefined(let command) where command.hasIdempotency: ClusterState.keyedCreationSince
         case .clusterCreated, .nodeAvailable, .nodeSuspended, .nodeLeft, .sessionEnded, .setMachineVersion,

@@ -1268,6 +1268,37 @@ public nonisolated struct GenerationRaised: Sendable {
 
   public var generation: UInt32 = 0
 
+  /// Descendants come first. Further commands with the same generation carry those that do not fit (since 13).
+  public var laterOutcomes: [LaterOutcome] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// What has become of a task since the state from which a cluster is recovered, according to PostgreSQL.
+public nonisolated struct LaterOutcome: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var tenant: String = String()
+
+  public var taskID: String = String()
+
+  /// Unspecified unless the task has finished and still exists.
+  public var statusCode: TaskStatusCode = .unspecified
+
+  public var isDeleted: Bool = false
+
+  public var revision: UInt64 = 0
+
+  public var attempt: UInt32 = 0
+
+  public var costMicroUsd: UInt64 = 0
+
+  public var descendantCostMicroUsd: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -4298,7 +4329,7 @@ nonisolated extension SetMachineVersion: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension GenerationRaised: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".GenerationRaised"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0\u{3}later_outcomes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4307,6 +4338,7 @@ nonisolated extension GenerationRaised: SwiftProtobuf.Message, SwiftProtobuf._Me
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.laterOutcomes) }()
       default: break
       }
     }
@@ -4316,11 +4348,80 @@ nonisolated extension GenerationRaised: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.generation != 0 {
       try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 1)
     }
+    if !self.laterOutcomes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.laterOutcomes, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: GenerationRaised, rhs: GenerationRaised) -> Bool {
     if lhs.generation != rhs.generation {return false}
+    if lhs.laterOutcomes != rhs.laterOutcomes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension LaterOutcome: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LaterOutcome"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{3}task_id\0\u{3}status_code\0\u{3}is_deleted\0\u{1}revision\0\u{1}attempt\0\u{3}cost_micro_usd\0\u{3}descendant_cost_micro_usd\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.statusCode) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isDeleted) }()
+      case 5: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.attempt) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.costMicroUsd) }()
+      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.descendantCostMicroUsd) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 1)
+    }
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
+    }
+    if self.statusCode != .unspecified {
+      try visitor.visitSingularEnumField(value: self.statusCode, fieldNumber: 3)
+    }
+    if self.isDeleted != false {
+      try visitor.visitSingularBoolField(value: self.isDeleted, fieldNumber: 4)
+    }
+    if self.revision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.revision, fieldNumber: 5)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt32Field(value: self.attempt, fieldNumber: 6)
+    }
+    if self.costMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.costMicroUsd, fieldNumber: 7)
+    }
+    if self.descendantCostMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.descendantCostMicroUsd, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: LaterOutcome, rhs: LaterOutcome) -> Bool {
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.statusCode != rhs.statusCode {return false}
+    if lhs.isDeleted != rhs.isDeleted {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.costMicroUsd != rhs.costMicroUsd {return false}
+    if lhs.descendantCostMicroUsd != rhs.descendantCostMicroUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -4,9 +4,15 @@ public import RaftServer
 import SwiftProtobuf
 
 extension QuorumRecovery {
+    private static let outcomesPerCommand = 2_000
+
     /// What the node has. Blocks.
-    public static func inspect(_ configuration: RaftServerConfiguration) throws(ServerStartError) -> QuorumRecovery {
-        try inspect(configuration, machine: ClusterMachine(observers: Observers()))
+    public static func inspect(
+        _ configuration: RaftServerConfiguration
+    ) throws(ServerStartError) -> (report: QuorumRecovery, state: ClusterState) {
+        let machine = ClusterMachine(observers: Observers())
+        let report = try inspect(configuration, machine: machine)
+        return (report, machine.state)
     }
 
     /// Makes a new data folder of a backup. Durable on return. Blocks.
@@ -23,13 +29,21 @@ extension QuorumRecovery {
 
     /// Makes the node the only member of a new generation of the cluster: what clients saw of the old one is not mistaken for
     /// later than what they see now, and the former members are refused (`design/state.md` 4). Blocks.
-    public static func run(_ configuration: RaftServerConfiguration) throws(ServerStartError) -> QuorumRecovery {
+    public static func run(
+        _ configuration: RaftServerConfiguration, laterOutcomes: [LaterOutcome] = []
+    ) throws(ServerStartError) -> QuorumRecovery {
         try run(configuration, machine: ClusterMachine(observers: Observers())) { machine in
             let state = machine.state
             guard state.clusterID != nil else { return [] }
-            var bodies: [Command.OneOf_Body] = [
-                .generationRaised(.with { $0.generation = UInt32(state.generation) + 1 })
-            ]
+            var bodies: [Command.OneOf_Body] = []
+            var remaining = laterOutcomes[...]
+            repeat {
+                var command = GenerationRaised()
+                command.generation = UInt32(state.generation) + 1
+                command.laterOutcomes = Array(remaining.prefix(outcomesPerCommand))
+                bodies.append(.generationRaised(command))
+                remaining = remaining.dropFirst(outcomesPerCommand)
+            } while !remaining.isEmpty
             let others = state.members.map(\.id).filter { $0 != configuration.node }
             if !others.isEmpty {
                 bodies.append(.membersRemoved(.with { $0.nodeIds = others.map(\.rawValue) }))
@@ -38,7 +52,7 @@ extension QuorumRecovery {
                 guard
                     let envelope = try? Envelope(
                         command: Command(body), session: nil, sequence: 0, floor: 0, tenant: "")
-                else { preconditionFailure("a command of a few words fits") }
+                else { preconditionFailure("a command with a limited number of outcomes fits") }
                 return envelope.encoded()
             }
         }

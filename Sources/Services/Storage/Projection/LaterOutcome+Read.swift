@@ -5,33 +5,72 @@ extension LaterOutcome {
     private static let batchTasks = 10_000
     private static let timeout = Duration.seconds(60)
 
-    /// Finds the tasks of a backup that have finished after it was created. Changes nothing.
+    /// A task that an earlier recovery has cancelled may never have finished.
+    private static let changed = """
+        SELECT t.tenant, t.task_id, t.status, t.revision, (t.execution_metadata ->> 'attempt')::bigint AS attempt,
+            coalesce((t.execution_metadata ->> 'cost_micro_usd')::bigint, 0) AS cost,
+            coalesce((t.execution_metadata ->> 'children_cost_micro_usd')::bigint, 0) AS descendant_cost,
+            t.status IN ('completed', 'failed') OR t.status = 'cancelled'
+                AND t.error_details ->> 'reason' IS DISTINCT FROM '\(StoredTask.lostInRecovery)' AS has_finished
+        FROM unnest($1, $2) AS b (tenant, task_id) JOIN tasks t ON t.tenant = b.tenant AND t.task_id = b.task_id
+        WHERE t.revision > $3
+        """
+
+    /// A deletion by retention has no revision.
+    private static let deleted = """
+        SELECT DISTINCT d.tenant, d.task_id FROM unnest($1, $2) AS b (tenant, task_id)
+            JOIN task_deletions d ON d.tenant = b.tenant AND d.task_id = b.task_id
+        WHERE (d.revision IS NULL OR d.revision > $3)
+            AND NOT EXISTS (SELECT FROM tasks t WHERE t.tenant = d.tenant AND t.task_id = d.task_id)
+        """
+
+    /// Finds the tasks of a state that have changed since, with descendants before their ancestors. Changes nothing.
     public static func read(
-        after backup: ClusterState, from pool: PostgresPool, of cluster: ClusterIdentity
+        after state: ClusterState, from pool: PostgresPool, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [LaterOutcome] {
-        let keys = backup.taskKeys
+        func rows(_ sql: String, about keys: [TaskKey]) async throws(StorageError) -> PostgresRows {
+            let values: [PostgresValue] = [
+                .textArray(keys.map(\.tenant.storable)), .textArray(keys.map(\.id)), .int8(state.revision.stored),
+            ]
+            return try await pool.rows(
+                PostgresStatement(sql, values), of: cluster, operation: "tasks_evidence", timeout: timeout)
+        }
+
+        let keys = state.taskKeys
         var outcomes: [LaterOutcome] = []
         for start in stride(from: 0, to: keys.count, by: batchTasks) {
-            let batch = keys[start...].prefix(batchTasks)
-            let statement = PostgresStatement(
-                """
-                SELECT t.tenant, t.task_id, t.status, t.revision,
-                    coalesce((t.execution_metadata ->> 'cost_micro_usd')::bigint, 0) AS cost
-                FROM unnest($1, $2) AS b (tenant, task_id) JOIN tasks t ON t.tenant = b.tenant AND t.task_id = b.task_id
-                WHERE t.revision > $3 AND t.status IN ('completed', 'failed', 'cancelled')
-                    AND t.error_details ->> 'reason' IS DISTINCT FROM '\(StoredTask.lostInRecovery)'
-                """,
-                [.textArray(batch.map(\.tenant.storable)), .textArray(batch.map(\.id)), .int8(backup.revision.stored)])
-            let rows = try await pool.rows(statement, of: cluster, operation: "tasks_evidence", timeout: timeout)
-            outcomes += try rows.decoded(decode).compactMap(\.self)
+            let batch = Array(keys[start...].prefix(batchTasks))
+            outcomes += try await rows(changed, about: batch).decoded(decodeChange)
+            guard state.machineVersion >= ClusterState.deletionSince else { continue }
+            let unfinished = batch.filter { state.task($0)?.status.isTerminal == false }
+            outcomes += try await rows(deleted, about: unfinished).decoded(decodeDeletion)
         }
-        return outcomes
+        let depths = outcomes.map { $0.depth(in: state) }
+        return zip(outcomes, depths).sorted { $0.1 > $1.1 }.map { $0.0 }
     }
 
-    private static func decode(_ row: PostgresRow) throws(PostgresError) -> LaterOutcome? {
-        guard let key = TaskKey(tenant: try row.decode("tenant"), id: try row.decode("task_id")) else { return nil }
-        return LaterOutcome(
-            task: key, status: try row.status("status"), revision: Revision(rawValue: try row.unsigned("revision")),
-            costMicroUSD: try row.unsigned("cost"))
+    private func depth(in state: ClusterState) -> Int {
+        guard let key = task, let view = state.task(key) else { return 0 }
+        return view.record.ancestors(of: key).count
+    }
+
+    private static func decodeChange(_ row: PostgresRow) throws(PostgresError) -> LaterOutcome {
+        var outcome = LaterOutcome()
+        outcome.tenant = try row.decode("tenant")
+        outcome.taskID = try row.decode("task_id")
+        if try row.decode("has_finished", as: Bool.self) { outcome.status = try row.status("status") }
+        outcome.revision = try row.unsigned("revision")
+        outcome.attempt = try row.unsigned("attempt")
+        outcome.costMicroUsd = try row.unsigned("cost")
+        outcome.descendantCostMicroUsd = try row.unsigned("descendant_cost")
+        return outcome
+    }
+
+    private static func decodeDeletion(_ row: PostgresRow) throws(PostgresError) -> LaterOutcome {
+        var outcome = LaterOutcome()
+        outcome.tenant = try row.decode("tenant")
+        outcome.taskID = try row.decode("task_id")
+        outcome.isDeleted = true
+        return outcome
     }
 }
