@@ -85,21 +85,36 @@ extension WorkRoutes {
         let state = try await newest()
         let documents = try await Problem.offLoop { () -> [[UInt8]] in
             var documents: [[UInt8]] = []
+            var missing: Set<String> = []
             var bytes = 0
             for id in ids {
                 var document = Array("null".utf8)
                 if let child = try await tasks.child(id, of: parent, in: state) {
                     document = try await outcome(of: child)
+                } else if let key = TaskKey(tenant: parent.tenant, id: id), !cluster.state.isDeleted(key) {
+                    missing.insert(id)
                 }
                 bytes += document.count
                 if bytes > Self.childPageBytes, !documents.isEmpty { break }
                 documents.append(document)
             }
+            try refuseLostChildren(among: missing, of: parent, in: state)
             return documents
         }
         return .json { json in
             json.name("tasks")
             json.array(of: documents) { $0.raw($1) }
+        }
+    }
+
+    /// Null would tell the parent that a child has failed, although it may have completed.
+    private func refuseLostChildren(among ids: Set<String>, of parent: TaskKey, in state: ClusterState) throws(Problem) {
+        guard !ids.isEmpty, let task = state.task(parent) else { return }
+        for step in task.spec.steps.indices {
+            let checkpoints = state.checkpoints(of: parent, step: UInt32(step))
+            guard let lost = checkpoints.first(where: { ids.contains($0.record.child.taskID) }) else { continue }
+            throw Problem(
+                .valueLost, "the child \(lost.record.child.taskID) has expired, or was lost with PostgreSQL's data")
         }
     }
 

@@ -47,17 +47,20 @@ extension ClusterState {
         indexes.sources.readers.tasks(under: key).first { isUnfinished($0) }
     }
 
-    /// Whether retention must keep a task that PostgreSQL has as finished, because an unfinished task needs it.
+    /// Whether retention must keep a task that PostgreSQL has as finished, because a task in the state may read it.
     public func isNeeded(_ key: TaskKey, parentID: String?) -> Bool {
-        if let parentID, let parent = TaskKey(tenant: key.tenant, id: parentID), isUnfinished(parent) { return true }
+        if let parentID, let parent = TaskKey(tenant: key.tenant, id: parentID), mayContinue(parent) { return true }
         // The task itself can have been resumed since its row was written.
-        return isUnfinished(key) || hasUnfinishedDescendants(key) || unfinishedDependent(of: key) != nil
+        return isUnfinished(key) || hasUnfinishedDescendants(key)
+            || indexes.sources.readers.tasks(under: key).contains { mayContinue($0) }
     }
 
     /// The baselines of unfinished tasks.
     public var baselinesInUse: Set<TaskKey> {
         Set(indexes.sources.baselines.filter { isUnfinished($0.key) }.map { $0.value })
     }
+
+    private func mayContinue(_ key: TaskKey) -> Bool { isUnfinished(key) || tables.tasks[key]?.isResumable == true }
 
     private func isUnfinished(_ key: TaskKey) -> Bool { tables.tasks[key]?.status.isTerminal == false }
 }

@@ -49,6 +49,27 @@ public struct Maintenance: Sendable {
         return ExpiredTask(key: key, parentID: try row.decode("parent_id"), completedAt: try row.time("completed_at"))
     }
 
+    /// Leaves out the children and dependencies of failed tasks that can still be resumed.
+    /// - Parameter tasks: of one tenant.
+    public func withoutResumeInputs(_ tasks: [TaskKey], of cluster: ClusterIdentity) async throws(StorageError)
+        -> [TaskKey]
+    {
+        guard let tenant = tasks.first?.tenant else { return [] }
+        let statement = PostgresStatement(
+            """
+            SELECT t.task_id FROM tasks t
+                JOIN task_resumes r ON r.tenant = t.tenant AND r.task_id = t.execution_metadata ->> 'parent_id'
+            WHERE t.tenant = $1 AND t.task_id = ANY ($2) AND r.part = 0
+            UNION
+            SELECT d.task_id FROM task_resumes r JOIN tasks t USING (tenant, task_id), unnest(t.depends_on) AS d (task_id)
+            WHERE r.tenant = $1 AND r.part = 0 AND d.task_id = ANY ($2)
+            """, [.text(tenant), .textArray(tasks.map(\.id))])
+        let ids = try await pool.rows(statement, of: cluster, operation: "retention", timeout: Self.timeout)
+            .decoded { row throws(PostgresError) -> String in try row.decode("task_id") }
+        let needed = Set(ids)
+        return tasks.filter { !needed.contains($0.id) }
+    }
+
     /// Deletes those of `expiredTasks` that have not run again since.
     public func expire(_ tasks: [TaskKey], before cutoff: WallTime, of cluster: ClusterIdentity)
         async throws(StorageError) -> Int
