@@ -46,4 +46,16 @@ struct ForecastTests {
         #expect(forecast.pattern == .none && forecast.arrivals.expected == 3_600 && forecast.slots.expected == 2)
         #expect(Forecast(demand, now: Self.start + 300, horizonMinutes: 10_080).arrivals.low == 0)
     }
+
+    @Test("hours that a wrong clock has displaced do not count as idle")
+    func displaced() {
+        var history = demand(hours: 840)
+        let now = Self.start + 840 * 3_600
+        history.add(arrival: now + 144 * 3_600, tasks: 1, slotSeconds: 1, tokens: 0, costUSD: 0)
+        history.forget(after: now)
+        let forecast = Forecast(history, now: now, horizonMinutes: 1_440)
+        let expected = Double((0..<24).map { Self.rate(atHour: $0) }.reduce(0, +))
+        #expect(forecast.historyHours == 527 && forecast.pattern == .weekly)
+        #expect(abs(forecast.arrivals.expected / expected - 1) < 0.1)
+    }
 }
