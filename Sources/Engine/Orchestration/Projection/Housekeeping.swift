@@ -116,7 +116,8 @@ public struct Housekeeping: Sendable {
         guard !found.isEmpty, let state = try? await cluster.read(.strong) else { return 0 }
         // The clock may have been set back during the query.
         guard UInt64(clamping: cutoff.microsecondsSince1970) <= state.tasksExpiredWall else { return 0 }
-        let tasks = found.filter { !state.isNeeded($0.key, parentID: $0.parentID) }.map(\.key)
+        var tasks = found.filter { !state.isNeeded($0.key, parentID: $0.parentID) }.map(\.key)
+        if state.keepsJournal { tasks = try await maintenance.withoutResumeInputs(tasks, of: identity) }
         let traced = tasks.filter(cluster.state.hasTraces)
         if let tenant = traced.first?.tenant {
             let command = TasksExpired.with { $0.taskIds = traced.map(\.id) }
