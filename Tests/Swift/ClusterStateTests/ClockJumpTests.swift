@@ -192,6 +192,21 @@ struct ClockJumpTests {
         for other in [backdated - 1, right + 1] { #expect(cluster.state.clock.lifetimeStart(of: other) == other) }
     }
 
+    @Test("the ledger's cutoff passes no call, even before a jump is logged", arguments: [2 * year, -2 * year])
+    mutating func ledger(error: Int64) throws {
+        var oldestCall = wall
+        for size in [error, -error] {
+            let jumped = UInt64(Int64(wall) + size * 1_000_000)
+            oldestCall = min(oldestCall, jumped)
+            let unlogged = cluster.state.clock(atWall: jumped, clusterTime: cluster.state.now)
+            try jump(size)
+            for clock in [unlogged, cluster.state.clock] {
+                let cutoff = try #require(clock.cutoff(days: 400))
+                #expect(cutoff <= oldestCall)
+            }
+        }
+    }
+
     @Test("a setback lowers the retention cutoffs in the same entry")
     mutating func loweredCutoffs() throws {
         _ = try cutoff()
