@@ -108,7 +108,8 @@ extension WorkRoutes {
     }
 
     /// Null would tell the parent that a child has failed, although it may have completed.
-    private func refuseLostChildren(among ids: Set<String>, of parent: TaskKey, in state: ClusterState) throws(Problem) {
+    private func refuseLostChildren(among ids: Set<String>, of parent: TaskKey, in state: ClusterState) throws(Problem)
+    {
         guard !ids.isEmpty, let task = state.task(parent) else { return }
         for step in task.spec.steps.indices {
             let checkpoints = state.checkpoints(of: parent, step: UInt32(step))

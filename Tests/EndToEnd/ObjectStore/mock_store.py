@@ -48,6 +48,8 @@ class MockStore(ThreadingHTTPServer):
         self.methods = []
         # The response to a deletion, by the object's content.
         self.protections = {}
+        # The response to every request.
+        self.outage = None
         self.wrong_region = None
         self.is_encrypted = False
         self.keeps_writes = True
@@ -107,7 +109,7 @@ class Request(BaseHTTPRequestHandler):
 
     def serve(self):
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        response = self.scripted_fault() or self.refusal() or self.operation()
+        response = self.server.outage or self.scripted_fault() or self.refusal() or self.operation()
         response(self)
 
     do_GET = do_PUT = do_DELETE = serve

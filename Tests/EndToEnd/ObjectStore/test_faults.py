@@ -98,6 +98,15 @@ def test_a_file_may_look_like_an_error_and_an_error_is_not_damage(node, mock):
     assert download("node1").json["type"].endswith("store_unavailable")
 
 
+def test_a_page_of_a_proxy_is_an_outage_and_not_damage(node, mock):
+    download = downloader(node, upload(node, b"intact").json["upload_id"])
+    mock.outage = TRANSIENT["page of a proxy"]
+    eventually(lambda: "not from an S3 store" in (health(node)["detail"] or ""), "the probe to fail")
+    assert download("node1").json["type"].endswith("store_unavailable")
+    mock.outage = None
+    assert download("node1").text == "intact"
+
+
 @pytest.mark.parametrize("status", [301, 307, 400])
 def test_requests_follow_the_region_of_the_bucket(node, mock, status):
     region = f"eu-west-{status}"
@@ -136,7 +145,8 @@ def test_the_probe_finds_a_store_that_keeps_nothing(node, mock):
 
 def test_objects_that_cannot_be_deleted_block_no_others(node, mock):
     mock.protections = {b"held": error(403, "AccessDenied"), b"broken": error(200, "InternalError")}
-    for content in [b"held"] * 17 + [b"broken"] * 17 + [b"erased"]:
+    mock.protections[b"proxied"] = TRANSIENT["page of a proxy"]
+    for content in [b"held"] * 17 + [b"broken"] * 16 + [b"proxied", b"erased"]:
         node.api("DELETE", f"/uploads/{upload(node, content).json['upload_id']}")
     expire_now(node)
     eventually(lambda: b"erased" not in mock.objects.values(), "the last object to be deleted", 120)
@@ -147,6 +157,6 @@ def test_objects_that_cannot_be_deleted_block_no_others(node, mock):
 
     def are_deleted():
         expire_now(node)
-        return not {b"held", b"broken"} & set(mock.objects.values())
+        return not {b"held", b"broken", b"proxied"} & set(mock.objects.values())
 
     eventually(are_deleted, "the deletions to be repeated", interval=0.5)

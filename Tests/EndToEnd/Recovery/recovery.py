@@ -44,6 +44,17 @@ class Agent:
         self.work("complete", job, result=result)
         return job["task_id"]
 
+    def fail(self, job):
+        self.work("complete", job, error={"message": "it can be resumed", "retry": False})
+
+    def run_again(self, task_id, route):
+        self.api("POST", f"/tasks/{task_id}/{route}", {})
+        return eventually(self.claim, "the next run")
+
+    def spawn(self, parent, **fields):
+        self.work("spawn", parent, name=unique("child"), task={"title": "t", "task_type": self.name}, **fields)
+        return eventually(self.claim, "the child")
+
     def log_and_call_model(self, job):
         self.work("log", job, lines=[{"number": 1, "at": 0, "message": "a line"}])
         body = {"model": "groq", "messages": [{"role": "user", "content": unique("question ")}]}
@@ -88,3 +99,15 @@ def metric(cluster, name, label=None):
     values = re.findall(rf"^amas_{name}{labels} (\S+)", text, re.M)
     assert values
     return sum(map(float, values))
+
+
+def evict(agent):
+    """Returns when all finished tasks have left the replicated state."""
+    cluster = agent.cluster
+
+    def has_only_unfinished_tasks():
+        unfinished = int(cluster.psql("-c", "SELECT count(*) FROM tasks WHERE completed_at IS NULL"))
+        return metric(cluster, "state_rows", "tasks") == unfinished * len(NODES)
+
+    eventually(lambda: metric(cluster, "outbox_pending") == 0, "the projection")
+    eventually(has_only_unfinished_tasks, "the eviction")

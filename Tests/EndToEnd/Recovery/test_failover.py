@@ -1,8 +1,11 @@
 """PostgreSQL fails over to a streaming replica that lags."""
 
+import subprocess
+
+import pytest
 from harness import NODES, eventually
 from harness.replica import lost_in_failover
-from recovery import REWRITE_MEGABYTES, Agent, await_row, await_stored, large_value, metric
+from recovery import REWRITE_MEGABYTES, Agent, await_row, await_stored, evict, large_value, metric
 
 CONTENT = [
     "SELECT * FROM task_journal ORDER BY task_id, started_at, entry_id",
@@ -12,6 +15,17 @@ CONTENT = [
     "SELECT reader, task_id FROM notifications_read ORDER BY task_id",
     "SELECT task_id, part FROM task_resumes ORDER BY task_id, part",
 ]
+
+
+def loss_notes(cluster, *options):
+    """Whether each form of `amas usage` says that calls are lost."""
+    environment = {"AMAS_URL": cluster.node_url("node1"), "AMAS_TOKEN": cluster.key}
+    notes = []
+    for form in [], ["--csv"], ["calls"], ["calls", "--csv"]:
+        command = [cluster.amas, "usage", *form, *options]
+        result = subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
+        notes.append("has lost model calls" in result.stderr)
+    return notes
 
 
 def test_everything_is_written_again_exactly_once(cluster):
@@ -87,4 +101,42 @@ def test_what_no_node_still_has_is_marked_and_counted(cluster, agent):
     assert not agent.api("GET", "/usage")["complete"]
     created = agent.api("GET", f"/tasks/{job['task_id']}")["created_at"]
     assert agent.api("GET", f"/usage?to={created}")["complete"]
+    assert all(loss_notes(cluster))
+    assert not any(loss_notes(cluster, "--to", created))
     await_row(cluster, f"task_journal WHERE task_id = '{run_again}' AND kind = 'gap'")
+
+
+@pytest.mark.usefixtures("immediate_eviction")
+def test_an_earlier_run_does_not_replace_a_lost_one(cluster, agent):
+    dependents = Agent(cluster, "node2")
+    executed = agent.run("earlier result")
+    parent, failed_twice, unchanged = agent.start(), agent.start(), agent.start()
+    child, detached = agent.spawn(parent), agent.spawn(unchanged, detached=True)
+    agent.work("complete", unchanged, result="only result")
+    for job in child, failed_twice:
+        agent.fail(job)
+        await_stored(cluster, job["task_id"])
+
+    with lost_in_failover(cluster):
+        agent.work("complete", agent.run_again(executed, "execute"), result="new")
+        agent.work("complete", agent.run_again(child["task_id"], "resume"), result="new")
+        agent.fail(agent.run_again(failed_twice["task_id"], "resume"))
+        # This changes its parent's row without another run.
+        agent.work("complete", detached, result=1)
+        dependent = dependents.submit(depends_on=[executed])
+        evict(agent)
+
+    statuses = {executed: "completed", child["task_id"]: "completed", failed_twice["task_id"]: "failed"}
+    for task_id, status in statuses.items():
+        task = agent.when_available("GET", f"/tasks/{task_id}").json
+        assert (task["status"], task["error_details"]["reason"]) == (status, "lost_in_recovery")
+        assert "earlier result" not in str([task["result"], task["agent_results"]])
+        assert not agent.when_available("GET", f"/tasks/{task_id}/journal").json["complete"]
+    assert agent.api("GET", f"/tasks/{unchanged['task_id']}/data") == "only result"
+    children = {"lease": parent["lease"], "task_ids": [child["task_id"]]}
+    assert agent.send("POST", "/work/children", children).status == 410
+    assert agent.send("POST", f"/tasks/{failed_twice['task_id']}/resume", {}).status == 409
+    dependents.when_available("GET", f"/tasks/{executed}")
+    assert not dependents.claim()
+    assert cluster.wait_for(dependent)["status"] == "failed"
+    assert agent.run_again(executed, "execute")["idempotency_key"] == f"{executed}.3.0"

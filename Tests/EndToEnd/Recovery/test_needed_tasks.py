@@ -1,27 +1,10 @@
 """Retention keeps what an unfinished task needs, and no step runs without its inputs."""
 
 import pytest
-from harness import NODES, eventually
-from recovery import await_row, large_value, metric
+from harness import eventually
+from recovery import await_row, evict, large_value
 
-
-@pytest.fixture(autouse=True)
-def immediate_eviction(cluster):
-    cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": 1})
-    yield
-    cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": 96 << 20, "task_retention_days": 0})
-
-
-def evict(agent):
-    """Returns when all finished tasks have left the replicated state."""
-    cluster = agent.cluster
-
-    def has_only_unfinished_tasks():
-        unfinished = int(cluster.psql("-c", "SELECT count(*) FROM tasks WHERE completed_at IS NULL"))
-        return metric(cluster, "state_rows", "tasks") == unfinished * len(NODES)
-
-    eventually(lambda: metric(cluster, "outbox_pending") == 0, "the projection")
-    eventually(has_only_unfinished_tasks, "the eviction")
+pytestmark = pytest.mark.usefixtures("immediate_eviction")
 
 
 def test_dependencies_baselines_and_children_outlast_their_period(cluster, agent):
@@ -81,6 +64,35 @@ def test_a_step_waits_while_its_dependency_runs_again(agent):
     assert not agent.claim()
     agent.work("complete", second_run, result="second")
     assert eventually(agent.claim, "the dependent")["inputs"][dependency]["data"] == "second"
+
+
+def test_a_resumed_task_has_its_children_and_dependencies(cluster, agent):
+    dependency, unneeded = agent.run("input"), agent.run(1)
+    parent = agent.start(depends_on=[dependency])
+    child = agent.spawn(parent)
+    agent.work("complete", child, result="from the child")
+    agent.fail(parent)
+    evict(agent)
+    finished = f"task_type = '{agent.name}' AND status = 'completed'"
+    cluster.psql("-c", f"UPDATE tasks SET completed_at = now() - interval '9 days' WHERE {finished}")
+    cluster.api("PATCH", "/cluster/settings", {"task_retention_days": 7})
+    await_row(cluster, f"task_deletions WHERE task_id = '{unneeded}'")
+
+    job = agent.run_again(parent["task_id"], "resume")
+    assert agent.work("job", job)["inputs"][dependency]["data"] == "input"
+    assert agent.work("children", job, task_ids=[child["task_id"]])["tasks"][0]["result"]["data"] == "from the child"
+
+
+def test_a_lost_child_is_an_error_and_a_deleted_one_is_null(cluster, agent):
+    parent = agent.start()
+    lost, deleted = agent.spawn(parent), agent.spawn(parent)
+    for child in lost, deleted:
+        agent.work("complete", child, result=1)
+    evict(agent)
+    cluster.psql("-c", f"DELETE FROM tasks WHERE task_id = '{lost['task_id']}'")
+    agent.api("DELETE", f"/tasks/{deleted['task_id']}")
+    assert agent.work("children", parent, task_ids=[deleted["task_id"], "unknown"])["tasks"] == [None, None]
+    assert agent.send("POST", "/work/children", {"lease": parent["lease"], "task_ids": [lost["task_id"]]}).status == 410
 
 
 @pytest.mark.slow

@@ -1,12 +1,36 @@
-"""A backup is restored beside a database that has survived."""
+"""A cluster continues from a backup or from a lagging voter, beside a database that has survived."""
 
 import shutil
 
+import pytest
 from harness import NODES, eventually, execute
-from recovery import Agent, await_stored, large_value
+from recovery import Agent, await_row, await_stored, large_value
 
 
-def test_tasks_that_have_finished_since_stay_finished(cluster, agent, tmp_path):
+def costs(agent, job):
+    metadata = agent.api("GET", f"/tasks/{job['task_id']}")["execution_metadata"]
+    return metadata["cost_usd"], metadata["children_cost_usd"]
+
+
+def recover(cluster, backup):
+    """Without a backup, node1 continues from its own log."""
+    directory = cluster.data / "nodes/node1"
+    config = ["--config", directory / "amas.yaml"]
+    if backup:
+        shutil.rmtree(directory / "data")
+        command = "backup", "restore", backup, "--allow-connected-nodes"
+        output = execute(cluster.amas, *command, *config, env=cluster.environment)
+        assert "stay finished: 5" in output
+        assert "task.delete" not in output
+    else:
+        execute(cluster.amas, "recover-quorum", "--confirm", *config, env=cluster.environment)
+    cluster.script("start", "node1")
+
+
+@pytest.mark.parametrize("source", ["backup", "voter"])
+def test_later_outcomes_deletions_and_costs_are_kept(own_cluster, source, tmp_path):
+    cluster = own_cluster
+    agent = Agent(cluster, "node1")
     value = large_value()
     successors, parents = Agent(cluster, "node1"), Agent(cluster, "node1")
     completed, cancelled, failed, waiting = agent.start(concurrency_key="order"), *(agent.start() for _ in range(3))
@@ -20,26 +44,37 @@ def test_tasks_that_have_finished_since_stay_finished(cluster, agent, tmp_path):
     child = eventually(parents.claim, "the child")
     parents.work("wait", parent, name="join", children=[child["task_id"]])
     parents.work("complete", parent, wait=["join"])
-    backup = tmp_path / "backup"
-    execute(cluster.amas, "backup", "create", backup, env={"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key})
+    deleted, running = agent.start(), Agent(cluster, "node1").start()
+    backup = tmp_path / "backup" if source == "backup" else None
+    if backup:
+        execute(cluster.amas, "backup", "create", backup, env={"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key})
+    cluster.script("kill", "node1", "TERM")
 
-    agent.work("complete", completed, result="shipped")
-    agent.work("complete", failed, error={"message": "it can be resumed", "retry": False})
-    agent.api("POST", f"/tasks/{cancelled['task_id']}/cancel")
-    parents.work("complete", child, result=1)
+    later = Agent(cluster, "node2")
+    for job in child, running:
+        later.log_and_call_model(job)
+        descendant = later.spawn(job)
+        later.log_and_call_model(descendant)
+        later.work("complete", descendant, result=1)
+    for job in completed, child, deleted:
+        later.work("complete", job, result="shipped")
+    later.fail(failed)
+    later.api("POST", f"/tasks/{cancelled['task_id']}/cancel")
     for job in completed, cancelled, failed, child:
         await_stored(cluster, job["task_id"])
-    for node in NODES:
+    later.api("DELETE", f"/tasks/{deleted['task_id']}")
+    await_row(cluster, f"task_deletions WHERE task_id = '{deleted['task_id']}'")
+    spent = [costs(later, job) for job in (parent, child, running)]
+    assert all(spent[1] + spent[2])
+    for node in NODES[1:]:
         cluster.script("kill", node, "KILL")
-    directory = cluster.data / "nodes/node1"
-    shutil.rmtree(directory / "data")
-    options = ["--config", directory / "amas.yaml", "--allow-connected-nodes"]
-    assert "stay finished: 4" in execute(cluster.amas, "backup", "restore", backup, *options, env=cluster.environment)
-    cluster.script("start", "node1")
+    recover(cluster, backup)
     eventually(lambda: agent.send("GET", "/ready").status == 200, "the restored node")
 
     statuses = [agent.api("GET", f"/tasks/{job['task_id']}")["status"] for job in (completed, cancelled, failed)]
     assert statuses == ["completed", "cancelled", "failed"]
+    assert agent.send("GET", f"/tasks/{deleted['task_id']}").status == 404
+    assert [costs(agent, job) for job in (parent, child, running)] == spent
     jobs = {job["task_id"]: job for job in (eventually(successors.claim, "a successor") for _ in range(2))}
     assert jobs.keys() == {dependent, next_with_key}
     assert jobs[dependent]["inputs"][completed["task_id"]]["data"] == "shipped"
