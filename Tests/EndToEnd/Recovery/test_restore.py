@@ -1,5 +1,6 @@
 """A cluster continues from a backup or from a lagging voter, beside a database that has survived."""
 
+import copy
 import shutil
 
 import pytest
@@ -44,13 +45,14 @@ def test_later_outcomes_deletions_and_costs_are_kept(own_cluster, source, tmp_pa
     child = eventually(parents.claim, "the child")
     parents.work("wait", parent, name="join", children=[child["task_id"]])
     parents.work("complete", parent, wait=["join"])
-    deleted, running = agent.start(), Agent(cluster, "node1").start()
+    deleted, running = agent.start(), parents.start()
     backup = tmp_path / "backup" if source == "backup" else None
     if backup:
         execute(cluster.amas, "backup", "create", backup, env={"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key})
     cluster.script("kill", "node1", "TERM")
 
-    later = Agent(cluster, "node2")
+    later = copy.copy(parents)
+    later.node = "node2"
     for job in child, running:
         later.log_and_call_model(job)
         descendant = later.spawn(job)
