@@ -56,7 +56,7 @@ struct ProjectionTests {
         cluster.pass(milliseconds: 10 * 60_000)
         try cluster.fireAllTimers()
         #expect(cluster.state.task(key("a")) == nil && cluster.stepRows == 0)
-        #expect(cluster.state.tombstone(key("a")) == Tombstone(status: .completed, revision: revision, attempt: 1))
+        #expect(cluster.state.tombstone(key("a")) == Tombstone(status: .completed, revision: revision, attempt: 0))
         #expect(try cluster.cancel("a").rejection == .evicted(.completed, revision))
         #expect(try cluster.submit("a").rejection == .alreadyExists)
         #expect(try cluster.submit("b") { $0.dependsOn = ["a"] }.assigned == ["b"])
