@@ -15,7 +15,7 @@ suite_names() {
 }
 
 suite_needs_amas() { [ "$1" != Scripts ]; }
-suite_needs_simulator() { [[ $1 == Dashboard || $1 == Models || $1 == Recovery || $1 == Workers ]]; }
+suite_needs_simulator() { [[ $1 =~ ^(Clocks|Dashboard|Models|Recovery|Workers)$ ]]; }
 
 # The coding agents would call their vendors, so their suite gets loopback only. usage: isolated SUITE COMMAND...
 isolated() {
