@@ -14,6 +14,7 @@ extension ClusterState {
         tombstone.statusCode = record.statusCode
         tombstone.revision = record.revision
         if supportsRewrites { tombstone.attempt = record.attempt }
+        tombstone.isRerun = record.isRerun
         tombstone.expiresAt = position.now.adding(milliseconds: settings.tombstoneMilliseconds).microseconds
         indexes.tombstoneChanged(key, from: tables.tombstones[key], to: tombstone)
         tables.tombstones.put(tombstone, at: key, &entry.changes)
@@ -41,11 +42,22 @@ extension ClusterState {
         indexes.tombstoneChanged(key, from: row.record, to: nil)
     }
 
+    /// The bucket remembers a rerun, because an old copy of PostgreSQL would show the earlier run as the last one.
+    mutating func expireTombstone(_ key: TaskKey) {
+        if let tombstone = tables.tombstones[key], tombstone.isRerun {
+            let bucket = NumberKey(Self.bucket(of: key, count: limits.evictionBuckets))
+            var record = tables.buckets[bucket] ?? EvictionBucketRecord()
+            record.rerunRevision = max(record.rerunRevision, tombstone.revision)
+            tables.buckets.put(record, at: bucket, &entry.changes)
+        }
+        removeTombstone(key)
+    }
+
     /// Beyond the bound the oldest go early: the proposer then asks PostgreSQL, which has the task.
     private mutating func boundTombstones() {
         for _ in 0..<4 where UInt64(tables.tombstones.count) > settings.tombstoneLimit {
             guard let oldest = indexes.timers.tombstoneExpiries.first else { return }
-            removeTombstone(oldest.subject)
+            expireTombstone(oldest.subject)
         }
     }
 

@@ -86,6 +86,7 @@ extension ClusterState {
         precondition(record.status.isTerminal && record.reservedBytes == 0, "only what ended begins anew")
         record.status = .pending
         record.attempt += 1
+        record.isRerun = supportsRewrites
         record.isResumable = false
         record.nodeID = 0
         record.bootID = 0

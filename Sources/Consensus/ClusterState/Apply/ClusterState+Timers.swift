@@ -45,7 +45,7 @@ extension ClusterState {
         case .eviction(let key):
             evict(key)
         case .tombstoneExpiry(let key):
-            removeTombstone(key)
+            expireTombstone(key)
         case .breaker(let key):
             breakerIsDue(key)
         case .resumption(let key):

@@ -1033,6 +1033,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._deadlineElapsed = newValue}
   }
 
+  /// It was executed again or resumed after it had finished (since 13).
+  public var isRerun: Bool {
+    get {_storage._isRerun}
+    set {_uniqueStorage()._isRerun = newValue}
+  }
+
   /// Set once an agent has emitted something (since 12).
   public var stream: StreamSummary {
     get {_storage._stream ?? StreamSummary()}
@@ -1503,6 +1509,9 @@ public nonisolated struct TombstoneRecord: Sendable {
   /// The task's last attempt, which identifies its run (since 13).
   public var attempt: UInt32 = 0
 
+  /// (since 13)
+  public var isRerun: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1518,6 +1527,9 @@ public nonisolated struct EvictionBucketRecord: Sendable {
 
   /// The last revision at which a task of this bucket was deleted, or came back from PostgreSQL to run again (since 10).
   public var archiveRevision: UInt64 = 0
+
+  /// The newest revision of a task of this bucket that ran again, and whose tombstone has expired (since 13).
+  public var rerunRevision: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2562,7 +2574,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{4}\u{4}deadline_elapsed\0\u{2}\u{a}stream\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{4}\u{4}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2632,6 +2644,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _reservations: [BudgetReservation] = []
     var _bindings: [StepBinding] = []
     var _deadlineElapsed: UInt64 = 0
+    var _isRerun: Bool = false
     var _stream: StreamSummary? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -2710,6 +2723,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _reservations = source._reservations
       _bindings = source._bindings
       _deadlineElapsed = source._deadlineElapsed
+      _isRerun = source._isRerun
       _stream = source._stream
     }
   }
@@ -2796,6 +2810,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._reservations) }()
         case 66: try { try decoder.decodeRepeatedMessageField(value: &_storage._bindings) }()
         case 70: try { try decoder.decodeSingularUInt64Field(value: &_storage._deadlineElapsed) }()
+        case 74: try { try decoder.decodeSingularBoolField(value: &_storage._isRerun) }()
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
         default: break
         }
@@ -3010,6 +3025,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if _storage._deadlineElapsed != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._deadlineElapsed, fieldNumber: 70)
       }
+      if _storage._isRerun != false {
+        try visitor.visitSingularBoolField(value: _storage._isRerun, fieldNumber: 74)
+      }
       try { if let v = _storage._stream {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
       } }()
@@ -3089,6 +3107,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._reservations != rhs_storage._reservations {return false}
         if _storage._bindings != rhs_storage._bindings {return false}
         if _storage._deadlineElapsed != rhs_storage._deadlineElapsed {return false}
+        if _storage._isRerun != rhs_storage._isRerun {return false}
         if _storage._stream != rhs_storage._stream {return false}
         return true
       }
@@ -3921,7 +3940,7 @@ nonisolated extension StepReference: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TombstoneRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}revision\0\u{3}expires_at\0\u{1}attempt\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}revision\0\u{3}expires_at\0\u{1}attempt\0\u{3}is_rerun\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3933,6 +3952,7 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 2: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.expiresAt) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.attempt) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isRerun) }()
       default: break
       }
     }
@@ -3951,6 +3971,9 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.attempt != 0 {
       try visitor.visitSingularUInt32Field(value: self.attempt, fieldNumber: 4)
     }
+    if self.isRerun != false {
+      try visitor.visitSingularBoolField(value: self.isRerun, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3959,6 +3982,7 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.revision != rhs.revision {return false}
     if lhs.expiresAt != rhs.expiresAt {return false}
     if lhs.attempt != rhs.attempt {return false}
+    if lhs.isRerun != rhs.isRerun {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3966,7 +3990,7 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".EvictionBucketRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}archive_revision\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}archive_revision\0\u{3}rerun_revision\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3976,6 +4000,7 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
       case 2: try { try decoder.decodeSingularFixed64Field(value: &self.archiveRevision) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.rerunRevision) }()
       default: break
       }
     }
@@ -3988,12 +4013,16 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
     if self.archiveRevision != 0 {
       try visitor.visitSingularFixed64Field(value: self.archiveRevision, fieldNumber: 2)
     }
+    if self.rerunRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.rerunRevision, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: EvictionBucketRecord, rhs: EvictionBucketRecord) -> Bool {
     if lhs.revision != rhs.revision {return false}
     if lhs.archiveRevision != rhs.archiveRevision {return false}
+    if lhs.rerunRevision != rhs.rerunRevision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

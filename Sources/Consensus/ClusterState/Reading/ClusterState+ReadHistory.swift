@@ -26,6 +26,18 @@ extension ClusterState {
         return isForgotten ? Revision(generation: generation, index: floor.index) : nil
     }
 
+    /// The newest revision at which a task may have finished a rerun that the state has forgotten. Zero if there is
+    /// none, or if the state has the task or its tombstone.
+    public func forgottenRerun(of key: TaskKey) -> Revision {
+        guard tables.tasks.rows[key] == nil, tables.tombstones.rows[key] == nil else { return .zero }
+        let bucket = tables.buckets[NumberKey(Self.bucket(of: key, count: limits.evictionBuckets))]
+        return Revision(rawValue: bucket?.rerunRevision ?? 0)
+    }
+
+    public func hasForgottenReruns(after revision: Revision) -> Bool {
+        tables.buckets.rows.contains { $0.value.record.rerunRevision > revision.rawValue }
+    }
+
     /// The tasks that have changed after a revision, and no longer have the checkpoints of a finished run. Each comes
     /// with the last attempt of that run. Reads every task.
     public func forgottenJournals(after revision: Revision) -> [(task: TaskKey, attempt: UInt32)] {

@@ -60,12 +60,14 @@ struct TombstoneRow: TableRow {
     private let revision: UInt64
     private let expiresAt: UInt64
     private let attempt: UInt32
+    private let isRerun: Bool
     private let statusCode: UInt8
     private let length: UInt8
 
     init(_ record: TombstoneRecord, encoded: ArraySlice<UInt8>) {
         (revision, expiresAt) = (record.revision, record.expiresAt)
         attempt = record.attempt
+        isRerun = record.isRerun
         statusCode = UInt8(truncatingIfNeeded: record.statusCode.rawValue)
         length = UInt8(truncatingIfNeeded: encoded.count)
     }
@@ -75,6 +77,7 @@ struct TombstoneRow: TableRow {
         if let code = TaskStatusCode(rawValue: Int(statusCode)) { record.statusCode = code }
         (record.revision, record.expiresAt) = (revision, expiresAt)
         record.attempt = attempt
+        record.isRerun = isRerun
         return record
     }
 

@@ -65,7 +65,7 @@ public final class Projector: Sendable {
         var settled = LogIndex.zero
         /// Waits for its confirmation: a state that has diverged would strand valid tasks.
         var uncompared: ClusterState?
-        var comparisonAt: ContinuousClock.Instant? = .now
+        var comparisonAt: ContinuousClock.Instant?
         var hasCompared = false
     }
 
@@ -183,18 +183,22 @@ public final class Projector: Sendable {
     private func readCursor() async throws(StorageError) -> Cursor? {
         let version = cluster.state.machineVersion
         try await prepare(version)
-        guard let identity = ClusterIdentity(cluster.state) else { return nil }
+        let before = cluster.state
+        guard let identity = ClusterIdentity(before) else { return nil }
         let watermark = try await projection.watermark(of: identity)
         // A deposed leader would write tasks again that its successor has deleted.
         guard watermark <= cluster.state.revision else { throw .ahead(watermark) }
         become(.writing)
+        try await reportLostReruns(after: watermark, in: before)
         if watermark < cluster.state.projectedThrough {
             try await reportLostJournals(after: watermark)
             rewind(to: watermark)
         }
         var mark: HistoryMark?
         if version >= ClusterState.accessSince { mark = try await projection.historyMark(in: cluster.state) }
-        return Cursor(version: version, identity: identity, watermark: watermark, mark: mark, stored: mark)
+        // Both searches use one state, so that no tombstone expires between them.
+        return Cursor(
+            version: version, identity: identity, watermark: watermark, mark: mark, stored: mark, uncompared: before)
     }
 
     /// Writes one batch. With nothing to write, it checks from time to time that PostgreSQL has lost nothing.
@@ -289,6 +293,15 @@ public final class Projector: Sendable {
         state.withLock { $0.losses += 1 }
         logger.error(
             "PostgreSQL lost journals that are no longer in the replicated state", metadata: ["tasks": "\(count)"])
+    }
+
+    private func reportLostReruns(after watermark: Revision, in known: ClusterState) async throws(StorageError) {
+        let count = try await projection.markPossiblyOutdated(after: watermark, in: known)
+        guard count > 0 else { return }
+        state.withLock { $0.losses += 1 }
+        logger.error(
+            "PostgreSQL lost reruns; the tasks that may be affected have the reason possibly_outdated",
+            metadata: ["tasks": "\(count)"])
     }
 
     /// False after a failure, which must not keep what is new from being written.

@@ -24,13 +24,12 @@ package struct ArchivedTasks: Sendable {
     {
         guard let name = name(of: key, in: state), let cluster = ClusterIdentity(state) else { return nil }
         let revision = state.revision
-        let tombstone = state.tombstone(key)
         let found = try await cache.value(.task, key: name) {
             [store] () async throws(StorageError) -> TieredCache.Loaded? in
             // A newer row can change again without raising the archive version that this node has seen.
-            guard let task = try await store.task(key, of: cluster), task.status.isTerminal, task.revision <= revision
+            guard let task = try await store.currentTask(key, of: cluster, in: state), task.status.isTerminal,
+                task.revision <= revision
             else { return nil }
-            try task.checkOutcome(against: tombstone)
             return TieredCache.Loaded(Entry(task).bytes)
         }
         guard let found, let entry = Entry(bytes: found.bytes), entry.completedWall >= state.highestExpiredWall else {

@@ -86,9 +86,7 @@ package struct TaskReader: RequestHandler {
             return .success(nil)
         }
         do throws(StorageError) {
-            let tombstone = cluster.state.tombstone(key)
-            let task = try await store.task(key, of: identity)
-            try task?.checkOutcome(against: tombstone)
+            let task = try await store.currentTask(key, of: identity, in: cluster.state)
             return .success(task.flatMap { $0.isExpired(in: cluster.state) ? nil : $0 })
         } catch {
             logger.debug("task store query failed", metadata: ["error": "\(error)"])

@@ -1,3 +1,4 @@
+import APISupport
 import ClusterState
 import Logging
 import Orchestration
@@ -66,10 +67,7 @@ struct NodeStores {
         let tasks = history.tasks
         return { (key) async throws(StorageError) in
             guard let identity = ClusterIdentity(cluster.state), !cluster.state.isDeleted(key) else { return nil }
-            let tombstone = cluster.state.tombstone(key)
-            let task = try await tasks.task(key, of: identity)
-            try task?.checkOutcome(against: tombstone)
-            return task
+            return try await tasks.currentTask(key, of: identity, in: cluster.state)
         }
     }
 }

@@ -83,11 +83,3 @@ extension TaskProjection {
         ]
     }
 }
-
-extension StoredTask {
-    /// Throws if the row is finished and outdated, which lasts until the projector has marked it.
-    /// - Parameter tombstone: from before the row was read.
-    public func checkOutcome(against tombstone: Tombstone?) throws(StorageError) {
-        if let tombstone, status.isTerminal, revision < tombstone.revision { throw .behind(revision) }
-    }
-}

@@ -102,6 +102,7 @@ public struct StoredTask: Sendable, Equatable {
 
     /// Of each step of the plan the newest attempt of the current run: what `agent_results` shows.
     public var currentExecutions: [StoredExecution] {
+        guard !isPossiblyOutdated else { return [] }
         var current: [StoredExecution] = []
         for execution in executions where execution.attempt >= self.execution.runAttempt {
             if current.last?.step == execution.step { current.removeLast() }
@@ -148,7 +149,10 @@ extension StoredTask {
     public var ownership: Ownership { Ownership(owner: createdBy, team: team, assignee: assignee) }
 
     static let lostInRecovery = "lost_in_recovery"
+    static let possiblyOutdated = "possibly_outdated"
 
-    /// Whether a recovery has finished the row without the task's result and journal.
-    public var isLostInRecovery: Bool { failure?.reason == Self.lostInRecovery }
+    var isPossiblyOutdated: Bool { failure?.reason == Self.possiblyOutdated }
+
+    /// Whether a recovery has finished the row without the task's result and journal, or withholds them.
+    public var isLostInRecovery: Bool { failure?.reason == Self.lostInRecovery || isPossiblyOutdated }
 }

@@ -72,6 +72,10 @@ extension StoredTask {
             updatedAt: try row.time("updated_at"), startedAt: try row.optionalTime("started_at"),
             completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"),
             team: try row.decode("team"), assignee: try row.decode("assignee"), executions: [])
+        if isPossiblyOutdated {
+            result = nil
+            summary = nil
+        }
     }
 
     private static func plan(_ row: PostgresRow) throws(PostgresError) -> [PlannedStep] {
