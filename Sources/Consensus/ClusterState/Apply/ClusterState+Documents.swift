@@ -85,11 +85,12 @@ extension ClusterState {
     // MARK: Documents that apply writes
 
     /// Keeps a task's event until its callback and the rules have been processed, however long that takes.
-    mutating func queueTaskEvent(_ event: EventRecord, at offset: EventOffset) {
+    mutating func queueTaskEvent(_ event: EventRecord, ordinal: UInt32, firesRules: Bool = true) {
         guard machineVersion >= Self.documentsSince, DocumentName.queuedEventKinds.contains(event.kind),
             let key = TaskKey(tenant: event.tenant, id: event.taskID)
         else { return }
-        let automation = spec(of: key).automation
+        var automation = spec(of: key).automation
+        if !firesRules { automation.isSilent = true }
         let callsBack = !automation.callbackURL.isEmpty && event.kind != .approvalRequired
         guard callsBack || !automation.isSilent && hasDocuments(key.tenant, in: DocumentName.rules(on: event.kind))
         else { return }
@@ -97,7 +98,7 @@ extension ClusterState {
         (record.queue, record.dueWall) = (DocumentName.events(from: DocumentName.tasks), entry.wallTime)
         (record.taskEvent, record.automation) = (Data(CanonicalEncoder.bytes(of: event)), automation)
         if callsBack, machineVersion >= Self.assigneesSince { record.automation.callbackKey = spec(of: key).apiKey }
-        let id = DocumentName.taskEventID(currentRevision, offset.ordinal)
+        let id = DocumentName.taskEventID(Revision(rawValue: event.revision), ordinal)
         putDocument(record, at: documentKey(key.tenant, DocumentName.event, id))
     }
 

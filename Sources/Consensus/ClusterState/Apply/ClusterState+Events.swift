@@ -29,7 +29,7 @@ extension ClusterState {
         indexes.eventAdded(byteCount: tables.events.append(record, at: offset, &entry.changes))
         if entry.events.isEmpty { entry.events.reserveCapacity(Self.usualEventsPerEntry) }
         entry.events.append(Event(offset: offset, record: record, result: result))
-        queueTaskEvent(record, at: offset)
+        queueTaskEvent(record, ordinal: offset.ordinal)
     }
 
     mutating func emit(_ kind: EventKind, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) {
@@ -63,7 +63,7 @@ extension ClusterState {
         append(event, result: result)
     }
 
-    mutating func emitTerminal(_ key: TaskKey, _ record: TaskRecord, result: Payload?) {
+    func terminalEvent(_ key: TaskKey, _ record: TaskRecord) -> EventRecord {
         let kind: EventKind
         switch record.status {
         case .completed: kind = .taskCompleted
@@ -77,6 +77,11 @@ extension ClusterState {
         event.durationMilliseconds = record.durationMilliseconds
         if record.hasFailure { event.failure = record.failure }
         if record.hasQualityPpm { event.qualityPpm = record.qualityPpm }
+        return event
+    }
+
+    mutating func emitTerminal(_ key: TaskKey, _ record: TaskRecord, result: Payload?) {
+        var event = terminalEvent(key, record)
         let noted = note(result, in: &event)
         append(event, result: noted)
     }

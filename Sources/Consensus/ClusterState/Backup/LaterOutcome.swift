@@ -22,6 +22,8 @@ extension ClusterState {
     /// - Parameter outcomes: with descendants before their ancestors.
     mutating func adopt(_ outcomes: [LaterOutcome]) {
         for outcome in outcomes { adoptCosts(of: outcome) }
+        for outcome in outcomes { queueCallback(of: outcome) }
+        if outcomes.contains(where: \.hasCallback) { pauseAutomation() }
         // All are removed first, so that the outcome of one does not wake or fail another.
         var removed: [(key: TaskKey, old: TaskRecord, new: TaskRecord)] = []
         for outcome in outcomes where outcome.hasFinished {
@@ -34,6 +36,7 @@ extension ClusterState {
                 new.status = status
                 new.revision = outcome.revision
                 new.attempt = outcome.attempt
+                if supportsRewrites, outcome.attempt > old.attempt { new.isRerun = true }
                 putTombstone(for: new, at: key)
             } else {
                 // Its dependents cannot have its result.
@@ -51,6 +54,26 @@ extension ClusterState {
             work.statusCode = new.statusCode
             addWork(.settle(key), work)
         }
+    }
+
+    /// The former generation may not have delivered the callback. If it has, the receiver recognizes the webhook ID.
+    /// Rules do not fire, because nothing would recognize their repeated effects.
+    private mutating func queueCallback(of outcome: LaterOutcome) {
+        guard outcome.hasCallback, let status = outcome.status, status.isTerminal, let key = outcome.task,
+            tables.tasks[key] != nil
+        else { return }
+        let callback = outcome.callback
+        var record = TaskRecord()
+        record.status = status
+        record.attempt = outcome.attempt
+        var event = terminalEvent(key, record)
+        event.revision = callback.eventRevision
+        event.occurredWall = callback.completedWall
+        event.summary = callback.summary
+        event.durationMilliseconds = callback.durationMilliseconds
+        if callback.hasQualityPpm { event.qualityPpm = callback.qualityPpm }
+        if !callback.error.isEmpty { event.failure.message = callback.error }
+        queueTaskEvent(event, ordinal: callback.eventOrdinal, firesRules: false)
     }
 
     /// Money that was spent since counts against the budgets of the task and its ancestors, even if the work is repeated.

@@ -1299,9 +1299,57 @@ public nonisolated struct LaterOutcome: Sendable {
 
   public var descendantCostMicroUsd: UInt64 = 0
 
+  /// Set if the task has a callback URL, and has finished a run since.
+  public var callback: LaterCallback {
+    get {_callback ?? LaterCallback()}
+    set {_callback = newValue}
+  }
+  /// Returns true if `callback` has been explicitly set.
+  public var hasCallback: Bool {self._callback != nil}
+  /// Clears the value of `callback`. Subsequent reads from it will return its default value.
+  public mutating func clearCallback() {self._callback = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _callback: LaterCallback? = nil
+}
+
+/// What a callback says about the end of a task.
+public nonisolated struct LaterCallback: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The position of the final event, which determines the callback's webhook ID.
+  public var eventRevision: UInt64 = 0
+
+  public var eventOrdinal: UInt32 = 0
+
+  public var completedWall: UInt64 = 0
+
+  public var summary: String = String()
+
+  /// Empty unless the task has failed.
+  public var error: String = String()
+
+  public var qualityPpm: UInt32 {
+    get {_qualityPpm ?? 0}
+    set {_qualityPpm = newValue}
+  }
+  /// Returns true if `qualityPpm` has been explicitly set.
+  public var hasQualityPpm: Bool {self._qualityPpm != nil}
+  /// Clears the value of `qualityPpm`. Subsequent reads from it will return its default value.
+  public mutating func clearQualityPpm() {self._qualityPpm = nil}
+
+  public var durationMilliseconds: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _qualityPpm: UInt32? = nil
 }
 
 public nonisolated struct SettingsChanged: Sendable {
@@ -4364,7 +4412,7 @@ nonisolated extension GenerationRaised: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension LaterOutcome: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".LaterOutcome"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{3}task_id\0\u{3}status_code\0\u{3}is_deleted\0\u{1}revision\0\u{1}attempt\0\u{3}cost_micro_usd\0\u{3}descendant_cost_micro_usd\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{3}task_id\0\u{3}status_code\0\u{3}is_deleted\0\u{1}revision\0\u{1}attempt\0\u{3}cost_micro_usd\0\u{3}descendant_cost_micro_usd\0\u{1}callback\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4380,12 +4428,17 @@ nonisolated extension LaterOutcome: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.attempt) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.costMicroUsd) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.descendantCostMicroUsd) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._callback) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.tenant.isEmpty {
       try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 1)
     }
@@ -4410,6 +4463,9 @@ nonisolated extension LaterOutcome: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if self.descendantCostMicroUsd != 0 {
       try visitor.visitSingularUInt64Field(value: self.descendantCostMicroUsd, fieldNumber: 8)
     }
+    try { if let v = self._callback {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4422,6 +4478,71 @@ nonisolated extension LaterOutcome: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.attempt != rhs.attempt {return false}
     if lhs.costMicroUsd != rhs.costMicroUsd {return false}
     if lhs.descendantCostMicroUsd != rhs.descendantCostMicroUsd {return false}
+    if lhs._callback != rhs._callback {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension LaterCallback: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LaterCallback"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}event_revision\0\u{3}event_ordinal\0\u{3}completed_wall\0\u{1}summary\0\u{1}error\0\u{3}quality_ppm\0\u{3}duration_milliseconds\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.eventRevision) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.eventOrdinal) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.completedWall) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.summary) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.error) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self._qualityPpm) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.durationMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.eventRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.eventRevision, fieldNumber: 1)
+    }
+    if self.eventOrdinal != 0 {
+      try visitor.visitSingularUInt32Field(value: self.eventOrdinal, fieldNumber: 2)
+    }
+    if self.completedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.completedWall, fieldNumber: 3)
+    }
+    if !self.summary.isEmpty {
+      try visitor.visitSingularStringField(value: self.summary, fieldNumber: 4)
+    }
+    if !self.error.isEmpty {
+      try visitor.visitSingularStringField(value: self.error, fieldNumber: 5)
+    }
+    try { if let v = self._qualityPpm {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
+    } }()
+    if self.durationMilliseconds != 0 {
+      try visitor.visitSingularUInt64Field(value: self.durationMilliseconds, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: LaterCallback, rhs: LaterCallback) -> Bool {
+    if lhs.eventRevision != rhs.eventRevision {return false}
+    if lhs.eventOrdinal != rhs.eventOrdinal {return false}
+    if lhs.completedWall != rhs.completedWall {return false}
+    if lhs.summary != rhs.summary {return false}
+    if lhs.error != rhs.error {return false}
+    if lhs._qualityPpm != rhs._qualityPpm {return false}
+    if lhs.durationMilliseconds != rhs.durationMilliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

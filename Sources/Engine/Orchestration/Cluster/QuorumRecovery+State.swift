@@ -4,7 +4,9 @@ public import RaftServer
 import SwiftProtobuf
 
 extension QuorumRecovery {
-    private static let outcomesPerCommand = 2_000
+    private static let outcomeBytesPerCommand = 800_000
+    /// The most that an outcome takes without the texts of its callback.
+    private static let outcomeBytes = 320
 
     /// What the node has. Blocks.
     public static func inspect(
@@ -40,9 +42,12 @@ extension QuorumRecovery {
             repeat {
                 var command = GenerationRaised()
                 command.generation = UInt32(state.generation) + 1
-                command.laterOutcomes = Array(remaining.prefix(outcomesPerCommand))
+                var bytes = 0
+                while bytes < outcomeBytesPerCommand, let outcome = remaining.popFirst() {
+                    command.laterOutcomes.append(outcome)
+                    bytes += outcomeBytes + outcome.callback.summary.utf8.count + outcome.callback.error.utf8.count
+                }
                 bodies.append(.generationRaised(command))
-                remaining = remaining.dropFirst(outcomesPerCommand)
             } while !remaining.isEmpty
             let others = state.members.map(\.id).filter { $0 != configuration.node }
             if !others.isEmpty {

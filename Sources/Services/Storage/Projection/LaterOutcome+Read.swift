@@ -1,5 +1,6 @@
 public import ClusterState
 public import Postgres
+import Telemetry
 
 extension LaterOutcome {
     private static let batchTasks = 10_000
@@ -24,6 +25,23 @@ extension LaterOutcome {
             AND NOT EXISTS (SELECT FROM tasks t WHERE t.tenant = d.tenant AND t.task_id = d.task_id)
         """
 
+    /// If the history lacks the final event, the row's ID gives an ordinal above those of real events.
+    private static let callbacks = """
+        SELECT t.tenant, t.task_id, t.completed_at, t.quality_ppm, coalesce(t.summary, '') AS summary,
+            coalesce(t.duration_milliseconds, 0) AS duration,
+            coalesce(CASE WHEN t.status = 'failed'
+                THEN coalesce(t.error_details ->> 'message', t.error_details ->> 'reason') END, '') AS error,
+            coalesce(e.revision, t.revision) AS revision,
+            coalesce(e.ordinal, \(UInt32.max) - t.id % \(Int32.max)) AS ordinal
+        FROM unnest($1, $2) AS b (tenant, task_id) JOIN tasks t ON t.tenant = b.tenant AND t.task_id = b.task_id
+        LEFT JOIN LATERAL (
+            SELECT e.revision, e.ordinal FROM task_events e
+            WHERE e.tenant = t.tenant AND e.task_id = t.task_id AND e.revision > $3 AND e.kind = 'task_' || t.status
+                AND e.data ->> 'attempt' = t.execution_metadata ->> 'attempt'
+            ORDER BY e.revision DESC LIMIT 1) e ON true
+        WHERE t.completed_at IS NOT NULL
+        """
+
     /// Finds the tasks of a state that have changed since, with descendants before their ancestors. Changes nothing.
     public static func read(
         after state: ClusterState, from pool: PostgresPool, of cluster: ClusterIdentity
@@ -40,7 +58,18 @@ extension LaterOutcome {
         var outcomes: [LaterOutcome] = []
         for start in stride(from: 0, to: keys.count, by: batchTasks) {
             let batch = Array(keys[start...].prefix(batchTasks))
-            outcomes += try await rows(changed, about: batch).decoded(decodeChange)
+            let changes = try await rows(changed, about: batch).decoded(decodeChange)
+            let callers = changes.filter { $0.needsCallback(in: state) }.compactMap(\.task)
+            var callbacksByTask: [TaskKey: LaterCallback] = [:]
+            if !callers.isEmpty {
+                for case (let key?, let callback) in try await rows(callbacks, about: callers).decoded(decodeCallback) {
+                    callbacksByTask[key] = callback
+                }
+            }
+            for var outcome in changes {
+                if let key = outcome.task, let callback = callbacksByTask[key] { outcome.callback = callback }
+                outcomes.append(outcome)
+            }
             guard state.machineVersion >= ClusterState.deletionSince else { continue }
             let unfinished = batch.filter { state.task($0)?.status.isTerminal == false }
             outcomes += try await rows(deleted, about: unfinished).decoded(decodeDeletion)
@@ -52,6 +81,24 @@ extension LaterOutcome {
     private func depth(in state: ClusterState) -> Int {
         guard let key = task, let view = state.task(key) else { return 0 }
         return view.record.ancestors(of: key).count
+    }
+
+    /// The state already has the callback of a run that it knows as finished.
+    private func needsCallback(in state: ClusterState) -> Bool {
+        guard hasFinished, let key = task, let view = state.task(key) else { return false }
+        return !view.spec.automation.callbackURL.isEmpty && (!view.status.isTerminal || attempt > view.record.attempt)
+    }
+
+    private static func decodeCallback(_ row: PostgresRow) throws(PostgresError) -> (TaskKey?, LaterCallback) {
+        var callback = LaterCallback()
+        callback.eventRevision = try row.unsigned("revision")
+        callback.eventOrdinal = try row.unsigned("ordinal")
+        callback.completedWall = UInt64(clamping: try row.time("completed_at").microsecondsSince1970)
+        callback.summary = try row.decode("summary")
+        callback.error = try row.decode("error")
+        callback.durationMilliseconds = try row.unsigned("duration")
+        if let quality: UInt32 = try row.optional("quality_ppm") { callback.qualityPpm = quality }
+        return (TaskKey(tenant: try row.decode("tenant"), id: try row.decode("task_id")), callback)
     }
 
     private static func decodeChange(_ row: PostgresRow) throws(PostgresError) -> LaterOutcome {
