@@ -46,6 +46,8 @@ public struct WriteRepair: Sendable {
             onEveryNode: "write again what PostgreSQL has lost", wakesOn: LeaderDuty.timeOnly,
             timing: .paced(by: Self.interval), progress: ()
         ) { _, _ in
+            // The repair reports an outage, and must not depend on this query.
+            try? await writer.observeTimeline()
             try await repairOwnWrites()
             return .sleep(Self.interval)
         }
@@ -62,21 +64,30 @@ public struct WriteRepair: Sendable {
     /// Keeps this node's report in the replicated state current until it is cancelled, and then once more.
     public func publishReports() async {
         while (try? await Task.sleep(for: Self.interval)) != nil { await publishReport() }
+        writer.closeReport()
         // These are tasks of their own, because this one is cancelled.
         let last = Task { await publishReport() }
+        let receipt = Task { try await writer.writeFinalReceipt() }
         let timeout = Task {
             try await Task.sleep(for: Self.interval)
             last.cancel()
+            receipt.cancel()
         }
         await last.value
+        _ = await receipt.result
         timeout.cancel()
     }
 
     private func publishReport() async {
         var report = writer.report
-        guard !report.isEmpty else { return }
+        let isStored = cluster.state.document(Cluster.defaultTenant, DocumentName.writeReport, report.writer) != nil
+        guard isStored || !report.isEmpty else { return }
         report.node = cluster.identity.node.rawValue
         report.boot = cluster.identity.boot.rawValue
+        await publish(report)
+    }
+
+    private func publish(_ report: WriteReport) async {
         guard let update = report.update(in: cluster.state, tenant: Cluster.defaultTenant) else { return }
         // After a failure, the next report includes this one.
         _ = try? await cluster.propose(.documentsChanged(update))
@@ -99,6 +110,7 @@ public struct WriteRepair: Sendable {
         // An outage restarts the timeouts, because no node can write during it.
         let before = firstSeen
         firstSeen = [:]
+        for report in try await writer.closedReports(where: hasStopped) { await publish(report) }
         for missing in try await writer.missing(WriteKind.allCases) {
             let backlog = Backlog(writer: missing.report.writer, kind: missing.kind, count: missing.count)
             let since = before[backlog] ?? .now
@@ -108,6 +120,11 @@ public struct WriteRepair: Sendable {
                 firstSeen[backlog] = since
             }
         }
+    }
+
+    private func hasStopped(_ report: WriteReport) -> Bool {
+        guard let node = cluster.state.node(NodeID(report.node)) else { return true }
+        return node.record.bootID != report.boot || node.status == .left
     }
 
     private func hasRestarted(_ report: WriteReport) -> Bool {

@@ -35,6 +35,7 @@ struct DatabaseFeature: NodeFeature {
         let repair = WriteRepair(
             cluster: node.cluster, writer: stores.writer, registry: node.registry, logger: node.logger)
         duties = [directory.duty(on: node.cluster)] + housekeeping.duties + repair.duties
-        services = [BackgroundService(from: .beforeListening, repair.publishReports)]
+        // The last report follows the last writes of the journal and the ledger.
+        services = [BackgroundService(from: .beforeListening, until: .leaveCluster, repair.publishReports)]
     }
 }

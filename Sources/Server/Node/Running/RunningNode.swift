@@ -118,7 +118,10 @@ public struct RunningNode: Sendable {
         case .stopProjector:
             await parts.providers.stop()
             await parts.stores?.projector.stop()
-        case .leaveCluster: await cluster.stop()
+        case .leaveCluster:
+            // These services need the log until they end.
+            await services.stop(at: step)
+            await cluster.stop()
         case .closeStores:
             for pool in parts.stores?.pools ?? [] { await pool.close() }
             await parts.traces.stop()

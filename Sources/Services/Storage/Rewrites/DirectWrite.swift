@@ -12,6 +12,8 @@ public enum WriteKind: String, Sendable, CaseIterable {
     /// The deletion of a file, or the extension of its lifetime.
     case fileChanges = "file_changes"
     case readMarks = "read_marks"
+    /// One item stands for whatever a node may have written between its last report and its crash.
+    case unreported
 
     static let fileParts: [WriteKind] = [.valueParts, .uploadParts]
 

@@ -12,11 +12,11 @@ public struct MissingWrites: Sendable {
 
 /// Finds what PostgreSQL lacks of the writes of all nodes.
 extension DirectWriter {
-    private var receipts: WriteReceipts? {
+    var receipts: WriteReceipts? {
         activeState.flatMap { ClusterIdentity($0) }.map { WriteReceipts(pool: pool, cluster: $0) }
     }
 
-    private var reports: [WriteReport] {
+    var reports: [WriteReport] {
         guard let state = activeState else { return [] }
         let others: [WriteReport] = state.documents(tenant, DocumentName.writeReport).compactMap {
             $0.id == id ? nil : WriteReport($0)
@@ -57,7 +57,7 @@ extension DirectWriter {
     /// Whether PostgreSQL has all items from a period. Call it before reading them. A nil bound leaves the period open.
     func isComplete(_ kind: WriteKind, from: WallTime?, until: WallTime?) async throws(StorageError) -> Bool {
         guard let receipts else { return true }
-        for span in try await missing([kind]).flatMap(\.spans) {
+        for span in try await missing([kind, .unreported]).flatMap(\.spans) {
             if let from, span.period.upperBound < from { continue }
             if let until, span.period.lowerBound > until { continue }
             return false

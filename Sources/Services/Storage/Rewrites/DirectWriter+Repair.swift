@@ -20,7 +20,7 @@ extension DirectWriter {
     /// Copies expire only here, after PostgreSQL was seen to have them, so they outlast an outage of any length.
     public func repair() async throws(StorageError) -> [Repair] {
         let acknowledged = report
-        guard !acknowledged.isEmpty, let cluster = activeState.flatMap({ ClusterIdentity($0) }),
+        guard !acknowledged.histories.isEmpty, let cluster = activeState.flatMap({ ClusterIdentity($0) }),
             let grace = activeState?.settings.evictionGraceMilliseconds
         else { return [] }
         let expiry = ContinuousClock.now - Duration.milliseconds(grace)

@@ -1,6 +1,7 @@
 public import ClusterState
 public import Postgres
 import Synchronization
+import Telemetry
 
 /// Commits a node's writes of data that only PostgreSQL holds, and keeps copies for the case that it loses them.
 ///
@@ -11,6 +12,9 @@ public final class DirectWriter: Sendable {
         var report: WriteReport
         var retained: RetainedWrites
         var nextNumbers: [WriteKind: Int64] = [:]
+        /// The next value of the report's `completeUntil`, and when it was taken.
+        var heartbeat = (wall: WallTime.system(), instant: ContinuousClock.now)
+        var isClosed = false
     }
 
     let id: String

@@ -86,10 +86,33 @@ struct WriteReceipts: Sendable {
     func hasLoss(of kind: WriteKind, from: WallTime?, until: WallTime?) async throws(StorageError) -> Bool {
         try await !rows(
             """
-            SELECT 1 FROM write_losses WHERE kind = $1 AND coalesce(lost_until >= $2::timestamptz, true)
+            SELECT 1 FROM write_losses WHERE kind IN ($1, '\(WriteKind.unreported.rawValue)')
+                AND coalesce(lost_until >= $2::timestamptz, true)
                 AND coalesce(lost_from <= $3::timestamptz, true) LIMIT 1
             """, [.text(kind.rawValue), .timestamptz(from), .timestamptz(until)]
         ).isEmpty
+    }
+
+    /// A value that changes with a promotion, a point-in-time recovery or a loaded dump.
+    func timeline() async throws(StorageError) -> String? {
+        let table = "to_regclass('projection')::oid"
+        do throws(PostgresError) {
+            return try await pool.query(
+                """
+                SELECT concat_ws('/', system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8), \(table))
+                FROM pg_control_system()
+                """, [], operation: "receipts", timeout: Self.timeout
+            )[0].decode(at: 0) as String
+        } catch {
+            switch (error, StorageError(error)) {
+            case (.insufficientPrivilege, _), (_, .failed), (_, .notMigrated): break
+            case (_, let failure): throw failure
+            }
+        }
+        // Where the server withholds these functions, each restart counts as a new timeline.
+        let found = try await rows(
+            "SELECT concat_ws('/', extract(epoch FROM pg_postmaster_start_time()), \(table))", [])
+        return try found.decoded { row throws(PostgresError) -> String in try row.decode(at: 0) }.first
     }
 
     func rows(_ sql: String, _ values: [PostgresValue]) async throws(StorageError) -> PostgresRows {

@@ -14,8 +14,12 @@ public struct WriteReport: Sendable, Equatable {
     public var node: UInt64 = 0
     public var boot: UInt64 = 0
     var histories: [WriteKind: WriteHistory] = [:]
+    /// The database timeline on which the writer may have written more. Nil once the report is closed.
+    var timeline: String?
+    /// Writes that the report lacks are later than this.
+    var completeUntil = WallTime.system()
 
-    public var isEmpty: Bool { histories.isEmpty }
+    public var isEmpty: Bool { histories.isEmpty && timeline == nil }
 
     /// The command that stores it, or nil if the state has it already.
     public func update(in state: ClusterState, tenant: String) -> DocumentsChanged? {
@@ -35,6 +39,8 @@ public struct WriteReport: Sendable, Equatable {
             json.object { json in
                 json.field("node", String(node))
                 json.field("boot", String(boot))
+                if let timeline { json.field("timeline", timeline) }
+                json.field("complete_until", completeUntil.microsecondsSince1970)
                 for kind in WriteKind.allCases {
                     guard let history = histories[kind] else { continue }
                     json.name(kind.rawValue)
@@ -51,6 +57,8 @@ extension WriteReport {
         self.init(writer: document.id)
         node = body["node"]?.stringValue.flatMap { UInt64($0) } ?? 0
         boot = body["boot"]?.stringValue.flatMap { UInt64($0) } ?? 0
+        timeline = body["timeline"]?.stringValue
+        completeUntil = WallTime(microsecondsSince1970: body["complete_until"]?.integerValue ?? 0)
         for kind in WriteKind.allCases {
             guard let spans = body[kind.rawValue]?.arrayValue else { continue }
             histories[kind] = WriteHistory(spans: spans.compactMap { WriteSpan($0) })
