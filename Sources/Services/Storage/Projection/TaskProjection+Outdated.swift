@@ -1,4 +1,4 @@
-public import ClusterState
+import ClusterState
 import Postgres
 
 /// A row is *outdated* if it is older than its task's tombstone: PostgreSQL has lost a change that the log will never
