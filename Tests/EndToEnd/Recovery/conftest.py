@@ -1,6 +1,7 @@
 """The tests share one cluster, except for the recoveries, which leave only one node."""
 
 import os
+import threading
 from pathlib import Path
 
 import pytest
@@ -8,12 +9,14 @@ import pytest
 pytest.register_assert_rewrite("recovery")
 
 from harness import free_port_range, running_cluster  # noqa: E402
+from receiver import Receiver  # noqa: E402
 from recovery import REWRITE_MEGABYTES, Agent  # noqa: E402
 
 
 def new_cluster():
     programs = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
     settings = {"AMAS_POSTGRES_REWRITE_MEGABYTES": str(REWRITE_MEGABYTES), "AMAS_HTTP_WRITES_PER_MINUTE": "0"}
+    settings |= {"AMAS_EGRESS_ALLOW_HTTP": "true", "AMAS_EGRESS_ALLOW_PRIVATE": "127.0.0.1/32"}
     return running_cluster(*programs, free_port_range(), **settings)
 
 
@@ -27,6 +30,14 @@ def cluster():
 def own_cluster():
     with new_cluster() as running:
         yield running
+
+
+@pytest.fixture
+def receiver():
+    with Receiver() as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield server
+        server.shutdown()
 
 
 @pytest.fixture

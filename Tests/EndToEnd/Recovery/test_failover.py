@@ -140,3 +140,54 @@ def test_an_earlier_run_does_not_replace_a_lost_one(cluster, agent):
     assert not dependents.claim()
     assert cluster.wait_for(dependent)["status"] == "failed"
     assert agent.run_again(executed, "execute")["idempotency_key"] == f"{executed}.3.0"
+
+
+@pytest.mark.usefixtures("immediate_eviction")
+def test_a_lost_rerun_is_marked_after_its_tombstone_has_expired(cluster, agent):
+    cluster.api("PATCH", "/cluster/settings", {"tombstone_milliseconds": 1})
+    tombstones = metric(cluster, "state_rows", "tombstones")
+    executed, resumed = agent.run("earlier result"), agent.start()
+    agent.fail(resumed)
+    survivors = [agent.run("first") for _ in range(2)]
+    for task_id in survivors:
+        agent.work("complete", agent.run_again(task_id, "execute"), result="second")
+    evict(agent)
+
+    with lost_in_failover(cluster):
+        agent.work("complete", agent.run_again(executed, "execute"), result="new")
+        agent.work("complete", agent.run_again(resumed["task_id"], "resume"), result="new")
+        evict(agent)
+        eventually(lambda: metric(cluster, "state_rows", "tombstones") <= tombstones, "the tombstones' expiry")
+    cluster.api("PATCH", "/cluster/settings", {"tombstone_milliseconds": None})
+
+    for task_id in executed, resumed["task_id"]:
+        task = agent.when_available("GET", f"/tasks/{task_id}").json
+        assert task["error_details"]["reason"] == "possibly_outdated"
+        assert "earlier result" not in str(task)
+        assert not agent.when_available("GET", f"/tasks/{task_id}/journal").json["complete"]
+    assert agent.send("GET", f"/tasks/{executed}/data").status == 404
+    # One of them can share a bucket with a lost task by chance.
+    assert "second" in [agent.send("GET", f"/tasks/{task_id}/data").json for task_id in survivors]
+    unmark = "UPDATE tasks SET error_details = nullif(error_details -> 'previous', 'null')"
+    cluster.psql("-c", f"{unmark} WHERE task_id = '{executed}'")
+    assert agent.api("GET", f"/tasks/{executed}/data") == "earlier result"
+
+
+def test_the_last_writes_of_a_crashed_node_are_not_lost_silently(own_cluster):
+    cluster = own_cluster
+    agent = Agent(cluster, "node3")
+    job = agent.start()
+    eventually(lambda: metric(cluster, "state_rows", "documents") >= len(NODES) ** 2, "the nodes' first reports")
+    with lost_in_failover(cluster):
+        cluster.script("kill", "node1", "TERM")
+        agent.log_and_call_model(job)
+        cluster.script("kill", "node3", "KILL")
+        # It has no quorum for its last report.
+        cluster.script("kill", "node2", "TERM")
+    for node in NODES:
+        cluster.script("start", node)
+
+    eventually(lambda: metric(cluster, "postgres_lost_total", "unreported") >= 2, "the possible losses")
+    assert not agent.when_available("GET", f"/tasks/{job['task_id']}/journal").json["complete"]
+    assert not agent.when_available("GET", "/usage").json["complete"]
+    assert int(cluster.psql("-c", "SELECT count(*) FROM write_losses WHERE kind = 'unreported'")) == 2

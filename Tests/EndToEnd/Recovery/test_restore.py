@@ -29,12 +29,13 @@ def recover(cluster, backup):
 
 
 @pytest.mark.parametrize("source", ["backup", "voter"])
-def test_later_outcomes_deletions_and_costs_are_kept(own_cluster, source, tmp_path):
+def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, receiver, source, tmp_path):
     cluster = own_cluster
     agent = Agent(cluster, "node1")
     value = large_value()
     successors, parents = Agent(cluster, "node1"), Agent(cluster, "node1")
-    completed, cancelled, failed, waiting = agent.start(concurrency_key="order"), *(agent.start() for _ in range(3))
+    completed = agent.start(concurrency_key="order", callback_url=receiver.url)
+    cancelled, failed, waiting = (agent.start(callback_url=receiver.url) for _ in range(3))
     for job in completed, cancelled, failed, waiting:
         agent.work("checkpoint", job, name="large", value=value)
     agent.suspend(waiting)
@@ -68,10 +69,17 @@ def test_later_outcomes_deletions_and_costs_are_kept(own_cluster, source, tmp_pa
     await_row(cluster, f"task_deletions WHERE task_id = '{deleted['task_id']}'")
     spent = [costs(later, job) for job in (parent, child, running)]
     assert all(spent[1] + spent[2])
+    eventually(lambda: len(receiver.callbacks) == 3, "the refused callbacks")
     for node in NODES[1:]:
         cluster.script("kill", node, "KILL")
     recover(cluster, backup)
     eventually(lambda: agent.send("GET", "/ready").status == 200, "the restored node")
+    refused = receiver.callbacks
+    receiver.callbacks = {}
+    assert agent.api("GET", "/automation")["paused"]
+    agent.api("POST", "/automation/resume", {})
+    eventually(lambda: len(receiver.callbacks) == 3, "the repeated callbacks")
+    assert receiver.callbacks == refused
 
     statuses = [agent.api("GET", f"/tasks/{job['task_id']}")["status"] for job in (completed, cancelled, failed)]
     assert statuses == ["completed", "cancelled", "failed"]
