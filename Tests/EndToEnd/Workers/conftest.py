@@ -15,6 +15,7 @@ import pytest
 from amas.testing._cluster import MemoryCluster
 from amas.testing._task import MemoryTask
 from amas.testing._transport import MemoryTransport
+from deployments import Deployment
 from harness import Cluster, free_port_range, running_cluster, unique
 from harness.archive import archive_early, await_archived, connections
 from raw_worker import RawQueue
@@ -175,3 +176,9 @@ class Fleet:
         process = self._spawn(Path(__file__).with_name("drill_worker.py"), *arguments, **options)
         self.processes[process.pid] = process
         return process
+
+
+@pytest.fixture
+def deployment():
+    with contextlib.ExitStack() as stack:
+        yield Deployment(stack)

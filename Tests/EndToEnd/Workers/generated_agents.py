@@ -18,6 +18,8 @@ import amas
 NAMES = ["fetch", "send"]
 # How a call tells its function what to do. With "hidden", all calls look the same.
 STYLES = ["argument", "dataclass", "lambda", "hidden"]
+# With these, calls differ only in the name of their function or in the text of their lambda.
+CODE_STYLES = ["own function", "own lambda"]
 LEAVES = ["effect", "effect", "fallback", "retry loop", "retry policy", "approval"]
 WAITS = ["delay", "receive", "timeout", "children", "race", "rejection"]
 COMPOSITES = ["sequence", "loop", "nested", "parallel", "parallel", "group", "pool", "as completed"]
@@ -152,9 +154,18 @@ def named(name, style, label):
     return amas.Checkpoint(name, key=label) if style == "key" else name
 
 
+def with_own_code(style, call, label):
+    """A function without data, as if it had been written for this label."""
+    if style == "own lambda":
+        return eval(f"lambda: [call(), {label!r}][0]", {"call": call})
+    return type(label, (), {"__call__": lambda _: call()})()
+
+
 def shaped(style, function, work):
     """The function and arguments of a checkpoint."""
     label, previous = work.label, work.previous
+    if style in CODE_STYLES:
+        return (with_own_code(style, Hidden(function, work), label),)
     return {
         "argument": (lambda label, previous: function(Work(label, previous)), label, previous),
         "dataclass": (function, work),

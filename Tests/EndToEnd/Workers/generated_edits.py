@@ -11,14 +11,17 @@ WRAPPERS = ["in checkpoint", "in branch", "in task"]
 KEYED = ["effect", "fallback", "delay", "timeout"]
 
 
-def editable(node):
+def editable(node, code_style):
     """Names repeat, except where the calls look the same. No replay can tell which of two equal calls was removed."""
     kind, label, name, style, *children = node
     if kind in KEYED and style == "hidden":
         return [kind, label, name, "key"]
+    if kind in KEYED and code_style:
+        return [kind, label, name, code_style]
     if style == "hidden":
         name = f"{name} {label}"
-    return ["block" if kind == "sequence" else kind, label, name, style, *map(editable, children)]
+    children = [editable(child, code_style) for child in children]
+    return ["block" if kind == "sequence" else kind, label, name, style, *children]
 
 
 def nodes_of(node):

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import amas
 import pytest
 from amas._checkpoints import divergence
-from generated_agents import AsyncAgent, ThreadedAgent, World, child_agent, generate, topics_of
+from generated_agents import CODE_STYLES, AsyncAgent, ThreadedAgent, World, child_agent, generate, topics_of
 from generated_edits import EDITS, editable, edited, is_inserted_in_checkpoint
 from harness import eventually, unique
 from support import TIMEOUT, awaited_approval
@@ -27,7 +27,11 @@ def seeds(full, small):
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 # Each is a seed, and whether its program has waits and children.
 PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:8")] + [(seed, True) for seed in seeds("0:30", "4:6")]
-EDITED_PROGRAMS = [(seed, False) for seed in seeds("0:40", "7:9")] + [(seed, True) for seed in seeds("0:15", "4:6")]
+EDITED_PROGRAMS = [
+    *((seed, False, None) for seed in seeds("0:40", "7:9")),
+    *((seed, True, None) for seed in seeds("0:15", "4:6")),
+    *((seed, False, code_style) for seed in seeds("0:20", "7:8") for code_style in CODE_STYLES),
+]
 CLUSTER_PROGRAMS = [(15, False)]
 if IS_FULL:
     CLUSTER_PROGRAMS = [(seed, False) for seed in range(4, 16)] + [(seed, True) for seed in (7, 8, 20)]
@@ -135,11 +139,11 @@ class EditedRun:
 
 
 @pytest.mark.parametrize("style", AGENTS)
-@pytest.mark.parametrize(("seed", "has_waits"), EDITED_PROGRAMS)
-def test_an_edit_between_attempts(memory, serve_in_memory, monkeypatch, seed, has_waits, style):
+@pytest.mark.parametrize(("seed", "has_waits", "code_style"), EDITED_PROGRAMS)
+def test_an_edit_between_attempts(memory, serve_in_memory, monkeypatch, seed, has_waits, code_style, style):
     # No generated branch sleeps for long.
     monkeypatch.setattr(divergence, "LONG_STALL_SECONDS", divergence.STALL_SECONDS)
-    old, runs = editable(generate(seed, has_waits)), {}
+    old, runs = editable(generate(seed, has_waits), code_style), {}
     memory.approves_all = not has_waits
     agent = serve_in_memory(
         lambda ctx: runs[ctx.parameters["run"]].attempt(ctx, style), version="1", idle_seconds=IDLE_SECONDS

@@ -15,6 +15,7 @@ from .._digests.fingerprint import MUTATED
 from .._output.log_buffer import LogBuffer
 from .._replay.entry import Entry
 from .._replay.history import History
+from .._replay.identity import Identity
 from .._replay.marks import RUN_TRACK, Mark
 from .._replay.mismatch import describe_change
 from .._replay.stored_path import Place, StoredPath, Survey, earliest, place_of
@@ -110,6 +111,8 @@ class Guard:
 
     def check_call(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
         """Running a failed, reserved or unfinished checkpoint again is nothing new."""
+        if call.entry:
+            self._refuse_doubtful_lambda(call.branch, max(call.passed, call.entry.sequence))
         if self.path.has_marks_inside(call):
             return
         if not call.entry:
@@ -133,6 +136,7 @@ class Guard:
     ) -> Delays:
         if self.path.is_exhausted:
             return
+        self._refuse_doubtful_lambda(call.branch, call.passed)
         notes = call.identity.notes
         site = "" if notes.is_framework or _is_in_run(call.branch) else f" at {call.identity.site}"
         place = place_of(call.branch, call.passed, notes.is_unwinding)
@@ -151,6 +155,7 @@ class Guard:
 
     def check_end(self, branch: Branch, description: str, may_wait: bool) -> Delays:
         """For the end of the agent or of a framework's run."""
+        self._refuse_doubtful_lambda(branch, branch.passed)
         if self.path.has_tracks(branch.level):
             action = Action(description, place_of(branch, branch.passed, is_unwinding=False))
             if _is_in_run(branch) or (self.is_strict and not self.has_read_cancellation):
@@ -175,8 +180,7 @@ class Guard:
             self._attempt.suspend(Diverged(f"{problem} {ADVICE}"))
         mark = self.path.mark_of(call)
         if mark and mark.identity and self._is_from_other_version(mark) and self._may_be_other_call(call, mark):
-            problem = describe_change(call, mark.identity, mark.describe())
-            self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
+            self._refuse_match(call, mark, mark.identity)
         if mark and (mark.notes.is_inherited or self._is_from_other_version(mark)):
             call.identity = call.identity._replace(notes=call.identity.notes._replace(is_inherited=True))
 
@@ -274,7 +278,24 @@ class Guard:
         # The function's name or incidental data may differ, as long as the calls around it confirm its place.
         is_equal = mark.identity.digests.content in (call.identity.digests.content, MUTATED)
         with self._attempt.lease.lock:
+            if call.identity.notes.body and not mark.notes.code:
+                # Of a released lambda, only its line is known. Parallel branches may reach it in another order.
+                self.path.released_lambdas.note_match(call, mark.identity)
+                is_equal &= mark.identity.site == call.identity.site
+                is_equal &= bool(call.branch.path) or not call.is_beyond(mark.sequence)
             return not is_equal and not self.path.is_in_place(call, mark)
+
+    def _refuse_doubtful_lambda(self, branch: Branch, passed: float) -> None:
+        if not self.is_strict or self.path.is_exhausted:
+            return
+        with self._attempt.lease.lock:
+            call = self.path.released_lambdas.doubtful_call(branch, passed)
+        if call and (mark := self.path.mark_of(call)) and mark.identity:
+            self._refuse_match(call, mark, mark.identity)
+
+    def _refuse_match(self, call: Call, mark: Mark, stored: Identity) -> NoReturn:
+        problem = describe_change(call, stored, mark.describe())
+        self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
 
     def _refuse_repetition(self, call: Call, action: Action) -> None:
         """The matcher has left an equal checkpoint to another branch, which in the new code does something else."""

@@ -58,5 +58,5 @@ class DryReplay:
         counts = f"The replay reached {reached} of {len(marks)} stored checkpoints, waits and approvals."
         if left := [repr(mark.name) for mark in marks if not mark.is_reached and not mark.prefix]:
             names = ", ".join(left[:MOST_REMARKS]) + (" and more" if len(left) > MOST_REMARKS else "")
-            counts += f" It did not reach {names}; later code that does their work under other names would repeat it."
+            counts += f" It did not reach {names}; later code that does their work in other calls would repeat it."
         return " ".join([counts, *self._remarks])

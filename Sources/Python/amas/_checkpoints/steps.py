@@ -55,6 +55,7 @@ class Steps:
                 level.order = Order(filter(None, map(_ticket, names.identified(level.prefix))))
             try:
                 if call.options.key is None:
+                    call.follows_new_work = self._attempt.guard.follows_new_work(call)
                     level.checkpoints.begin(call)
                 else:
                     self._match_by_key(call)

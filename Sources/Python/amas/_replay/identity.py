@@ -28,6 +28,8 @@ class Notes(NamedTuple):
     seconds: int = 0
     # A digest of the names and constants in a lambda.
     body: str = ""
+    # A digest of the name of any other function.
+    function: str = ""
     # True if the call was made while an exception was being handled.
     is_unwinding: bool = False
     # A digest of the name of the checkpoint that has raised that exception, if any.
@@ -40,6 +42,11 @@ class Notes(NamedTuple):
     track: str | None = None
     # True if another version has begun the call.
     is_inherited: bool = False
+
+    @property
+    def code(self) -> str:
+        """Empty if the function is not known."""
+        return self.body or self.function
 
     def to_fields(self) -> list[object]:
         """Leaves out the defaults at the end."""

@@ -71,7 +71,7 @@ class Matcher:
         call.tokens = []
         own = self._own(call)
         exact = own if own and _identity(own).digests == call.identity.digests else None
-        if tokens and (not exact or exact.is_pending):
+        if tokens and (not exact or exact.is_pending or not _is_same_code(exact, call)):
             notes = call.identity.notes._replace(arguments=argument_digests(tokens))
             call.identity = call.identity._replace(notes=notes)
         self._uses[base] += 1
@@ -127,6 +127,8 @@ class Matcher:
     def _own(self, call: Call) -> Entry | None:
         """What this branch has stored for the same arguments."""
         entries = [entry for entry in self._index.get(_content_key(call.identity), ()) if not entry.taken_by]
+        # A removed lambda has the same digests as the one that has taken its place.
+        entries = [entry for entry in entries if _is_same_code(entry, call)] or entries
         for entry in entries:
             if _identity(entry).digests == call.identity.digests:
                 return entry
@@ -286,7 +288,22 @@ class Matcher:
         stored = _identity(entry)
         if not call.follows_new_work or stored.notes.version == call.identity.notes.version:
             return False
-        return (_is_bound(entry) or self._level.approvals is self) and not self._may_be_same(stored, call.identity)
+        if not _is_bound(entry) and self._level.approvals is not self:
+            return False
+        return not self._may_be_same(stored, call.identity) or self._has_other_function(entry, call)
+
+    def _has_other_function(self, entry: Entry, call: Call) -> bool:
+        """In the entry's own place, the function may only have been renamed."""
+        notes = _identity(entry).notes
+        if not notes.code or _is_same_code(entry, call) or notes.is_unwinding or not call.is_beyond(entry.sequence):
+            return False
+        # The call may have moved here, and have stored another of these entries.
+        others = self._by_base[call.identity.base]
+        return not any(
+            _is_same_code(other, call) and self._may_be_same(_identity(other), call.identity)
+            for other in others
+            if not other.taken_by
+        )
 
     def _may_be_same(self, stored: Identity, current: Identity) -> bool:
         return stored.digests.plain in (current.digests.plain, MUTATED) and self._has_same_data(stored, current)
@@ -305,6 +322,10 @@ class Matcher:
 
 def _identity(entry: Entry) -> Identity:
     return cast(Identity, entry.identity)
+
+
+def _is_same_code(entry: Entry, call: Call) -> bool:
+    return _identity(entry).notes.code == call.identity.notes.code
 
 
 def _has_returned(entry: Entry) -> bool:

@@ -33,8 +33,9 @@ def describe_change(call: Call, stored: Identity, title: str) -> str:
         return f"{call.identity.describe()} has another input than {title}, and may be another call."
     has_other_arguments = call.is_matched_by_name or call.predecessor
     changed = difference(call, stored) if has_other_arguments else "its function or the objects that it passes"
+    verb = "differs" if has_other_arguments or stored.notes.code else "may differ"
     return (
-        f"{call.identity.describe()} differs from {title} in {changed}. If it is the same call, use "
+        f"{call.identity.describe()} {verb} from {title} in {changed}. If it is the same call, use "
         f"amas.Checkpoint({call.options.name!r}, may_change=True). If it is another one, rename it."
     )
 

@@ -5,6 +5,7 @@ A mark is ahead if no call has reached it, and if it was stored after everything
 """
 
 import enum
+import functools
 import math
 import re
 from collections import defaultdict
@@ -13,6 +14,7 @@ from typing import NamedTuple
 
 from .history import History
 from .marks import RUN_TRACK, Mark, Marks, starts_of
+from .released_lambdas import ReleasedLambdas
 from .tree import Branch, Call, Level, handled_error
 
 
@@ -142,6 +144,10 @@ class StoredPath:
             if mark.is_required:
                 self._tracks[mark.prefix].setdefault(mark.track, Track()).marks.append(mark)
 
+    @functools.cached_property
+    def released_lambdas(self) -> ReleasedLambdas:
+        return ReleasedLambdas(self._marks.checkpoints.values())
+
     def marks(self) -> list[Mark]:
         return [*self._marks.checkpoints.values(), *self._marks.approvals.values()]
 
@@ -187,7 +193,7 @@ class StoredPath:
 
     def is_in_place(self, call: Call, mark: Mark) -> bool:
         """Whether the branch has not got beyond the call's mark, and the replay has yet to reach a later one."""
-        if mark.sequence < max(call.passed, call.branch.follower.passed_above) and not mark.is_unwinding:
+        if call.is_beyond(mark.sequence) and not mark.is_unwinding:
             return False
         later = self._levels[mark.prefix].after(mark.sequence)
         return self.has_marks_inside(call) or any(each.is_required for each in later)

@@ -9,7 +9,7 @@ from concurrent.futures import Future
 from typing import Protocol
 
 from .._digests.fingerprint import MUTATED, UNREAD, Fingerprint, fingerprint
-from .._digests.lambdas import lambda_digest
+from .._digests.functions import function_digests
 from .._digests.prefixes import PrefixCache
 from .._digests.subjects import subjects_of
 from .._transport.lease import Lease
@@ -309,6 +309,7 @@ class Call:
         kwargs: Mapping[str, object],
         site: tuple[str, int],
         is_framework: bool = False,
+        has_key: bool = True,
     ) -> None:
         self.options: Checkpoint = options
         self.branch: Branch = branch
@@ -337,8 +338,9 @@ class Call:
         place = describe_site(*site)
         base = branch.scope + options._label()
         notes = branch.level.attempt.notes_for(branch, is_framework)
-        if options.key is None and (body := lambda_digest(function)):
-            notes = notes._replace(body=body)
+        if options.key is None and has_key and not is_framework:
+            body, function_name = function_digests(function)
+            notes = notes._replace(body=body, function=function_name)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
             branch.level.prefix, base, branch.path, 0, 0, digests, subjects, place, notes=notes
@@ -348,7 +350,7 @@ class Call:
         self.is_first_of_name: bool = False
         # True if it has got a checkpoint of other arguments, because its name is used once.
         self.is_matched_by_name: bool = False
-        # True if what another version has stored for other arguments cannot be its own.
+        # True if what another version has stored for other arguments or another function cannot be its own.
         self.follows_new_work: bool = False
         # The stored call whose checkpoint it has not got for that reason.
         self.predecessor: Identity | None = None
@@ -360,7 +362,7 @@ class Call:
         # The job that writes the reservation of an async function.
         self.reservation: Future[None] | None = None
         # False for the package's own calls, which use no idempotency key.
-        self.has_key: bool = True
+        self.has_key: bool = has_key
         self.has_read_key: bool = False
         # True once its function was interrupted. Whatever the function then returns is not its real value.
         self.is_spoiled: bool = False
@@ -395,6 +397,10 @@ class Call:
                 digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),
                 subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, prefixes)),
             )
+
+    def is_beyond(self, sequence: int) -> bool:
+        """Whether its branch has passed something that was stored later."""
+        return sequence < max(self.passed, self.branch.follower.passed_above)
 
     @property
     def is_inside_retry(self) -> bool:

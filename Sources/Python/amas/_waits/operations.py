@@ -172,8 +172,7 @@ class Operations:
         else:
             name = f"(spawn) {clean(str(request.task['task_type']), LABEL_BYTES)}"
             arguments = digest_of([json.dumps(request.task, sort_keys=True)]), request.is_detached
-        call = Call(Checkpoint(name), self._attempt.branch(), _returning, arguments, {}, site)
-        call.has_key = False
+        call = Call(Checkpoint(name), self._attempt.branch(), _returning, arguments, {}, site, has_key=False)
         call.started_seconds = self._attempt.lease.elapsed()
         if isinstance(request, _WaitFor):
             # A wait in an `except` clause undoes nothing, so an error that is raised again after it is still retried.

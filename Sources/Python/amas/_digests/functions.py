@@ -1,4 +1,7 @@
-"""A lambda passes arguments on, so what is written in it counts as arguments when two versions are compared."""
+"""Digests of a checkpoint's function, with which two versions are compared.
+
+A lambda passes arguments on, so what is written in it counts as arguments. Of any other function, only the name counts.
+"""
 
 import dis
 import functools
@@ -7,18 +10,23 @@ import zlib
 from collections.abc import Iterator
 
 
-def lambda_digest(function: object) -> str:
-    """Empty for any other function."""
+def function_digests(function: object) -> tuple[str, str]:
+    """The digests of a lambda's body and of another function's name. One of them is empty."""
     while isinstance(function, functools.partial):
         function = function.func
     if isinstance(function, types.FunctionType) and function.__name__ == "<lambda>":
-        return _digest_of(function.__code__)
-    return ""
+        return _digest_of(function.__code__), ""
+    name = str(getattr(function, "__qualname__", None) or type(function).__qualname__)
+    return "", _checksum(name.rpartition("<locals>.")[2])
+
+
+def _checksum(value: object) -> str:
+    return f"{zlib.crc32(ascii(value).encode()):08x}"
 
 
 @functools.lru_cache(maxsize=1_024)
 def _digest_of(code: types.CodeType) -> str:
-    return f"{zlib.crc32(ascii(list(_words(code))).encode()):08x}"
+    return _checksum(list(_words(code)))
 
 
 def _words(code: types.CodeType) -> Iterator[object]:
