@@ -91,6 +91,7 @@ extension ClusterState {
         record.nodeID = 0
         record.bootID = 0
         record.nodeDeaths = 0
+        record.isFirstDeathUnconfirmed = false
         record.interruptions = 0
         record.sparedAttempts = 0
         record.suspect = false
