@@ -58,7 +58,7 @@ struct ClockJumpTests {
 
     private func isWaiting(_ id: String) throws -> Bool { try cluster.task(id).record.isSuspended }
 
-    @Test("retention follows a jump only after a day of running, also across a restart", arguments: [false, true])
+    @Test("retention follows an outage after a day of running, and a step after its period", arguments: [false, true])
     mutating func settling(whileDown: Bool) throws {
         let before = try cutoff()
         try jump(year, whileDown: whileDown)
@@ -68,6 +68,10 @@ struct ClockJumpTests {
         try pass(11 * hour)
         #expect(try cutoff() == before + UInt64(23 * hour) * 1_000_000)
         try pass(hour)
+        if !whileDown {
+            #expect(try cutoff() == before + UInt64(day) * 1_000_000)
+            try pass(29 * day)
+        }
         #expect(try cutoff() == wall - UInt64(30 * day) * 1_000_000)
     }
 
@@ -87,6 +91,51 @@ struct ClockJumpTests {
         try pass(29 * day)
         #expect(try cutoff() <= written)
         try pass(2 * day)
+        #expect(try cutoff() == wall - UInt64(30 * day) * 1_000_000)
+    }
+
+    /// Writes data with a period of 30 days, and corrects the clock a minute later.
+    private mutating func expectWholePeriod(through corrections: [Int64], whileDown: Bool) throws {
+        let written = wall
+        let expiry = cluster.state.clock.latest + UInt64(30 * day) * 1_000_000
+        try pass(60)
+        for size in corrections { try jump(size, whileDown: whileDown) }
+        for _ in 0..<29 {
+            try pass(day)
+            #expect(try cutoff() <= written)
+            #expect(cluster.state.clock.expiryCutoff(longestLifetime: .seconds(30 * day)) < expiry)
+        }
+        try pass(2 * day)
+        #expect(try cutoff() == wall - UInt64(30 * day) * 1_000_000)
+        #expect(cluster.state.clock.expiryCutoff(longestLifetime: .seconds(30 * day)) == wall)
+    }
+
+    @Test("a reset clock shortens no period, however late it is corrected", arguments: [hour, 3 * day], [false, true])
+    mutating func resetClock(wrongFor: Int64, whileDown: Bool) throws {
+        for error in [50 * day, 50 * year] {
+            try jump(40 * day - error, whileDown: true)
+            try pass(wrongFor)
+            try expectWholePeriod(through: [error], whileDown: whileDown)
+        }
+    }
+
+    @Test("a clock that was behind from the cluster's creation shortens no period", arguments: [false, true])
+    mutating func createdBehind(whileDown: Bool) throws {
+        try expectWholePeriod(through: [20 * year], whileDown: whileDown)
+    }
+
+    @Test("corrections beyond the limit of the list shorten no period")
+    mutating func manyCorrections() throws {
+        for _ in 0..<2 { try expectWholePeriod(through: Array(repeating: 5 * day, count: 20), whileDown: false) }
+    }
+
+    @Test("retention recovers from a clock that was ahead for days")
+    mutating func settledWrongStep() throws {
+        try jump(year)
+        try pass(2 * day)
+        try jump(-year)
+        try pass(2 * day)
+        try pass(30 * day)
         #expect(try cutoff() == wall - UInt64(30 * day) * 1_000_000)
     }
 

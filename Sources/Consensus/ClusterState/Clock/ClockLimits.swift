@@ -10,6 +10,8 @@ public enum ClockLimits {
     public static let lateProposalWindow: UInt64 = 10_000_000
     /// The longest pattern that the demand forecast knows.
     static let week: UInt64 = 7 * 24 * 3_600_000_000
+    /// A longer outage suggests that the clock had been reset before it.
+    static let longestPlausibleOutage: UInt64 = 53 * week
     static let jumpsPerKind = 16
     static let backdatedRanges = 16
     static let earlierSpendingDays = 4

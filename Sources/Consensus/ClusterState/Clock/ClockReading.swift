@@ -7,7 +7,7 @@ public struct ClockReading: Sendable {
     public let wall: UInt64
     let record: ClockRecord
 
-    /// The time without unsettled forward jumps. Data is deleted by this time.
+    /// The time without unsettled forward jumps. Deletion never goes beyond it.
     public var settled: UInt64 {
         wall.subtractingSaturated(record.steps.total).subtractingSaturated(record.outages.total)
     }
@@ -29,9 +29,21 @@ public struct ClockReading: Sendable {
     /// The sum of the unsettled jumps that no outage explains. It is negative if the clock was set back.
     public var unsettledJump: Int64 { Int64(clamping: wall) - Int64(clamping: steady) }
 
+    /// The settled time without the corrections that data of this age has seen.
+    private func deletionTime(age: UInt64) -> UInt64 {
+        record.corrections.reversed().reduce(settled) { time, correction in
+            time.subtractingSaturated(age) < correction.seenWall ? time.subtractingSaturated(correction.size) : time
+        }
+    }
+
+    /// Data with an earlier stored expiry has had its whole lifetime, even if it was written while the clock was behind.
+    public func expiryCutoff(longestLifetime: Duration) -> UInt64 {
+        deletionTime(age: UInt64(UInt32(clamping: longestLifetime.components.seconds)) * 1_000_000)
+    }
+
     /// Data with an earlier timestamp is older than `age`, even if it was written while the clock was behind.
     public func cutoff(age: UInt64) -> UInt64 {
-        var cutoff = settled.subtractingSaturated(age)
+        var cutoff = deletionTime(age: age).subtractingSaturated(age)
         while let range = record.backdated.first(where: { $0.fromWall < cutoff && cutoff < $0.untilWall }) {
             cutoff = range.fromWall
         }

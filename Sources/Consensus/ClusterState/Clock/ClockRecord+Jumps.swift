@@ -12,30 +12,64 @@ extension ClockRecord {
     mutating func advance(from previous: Stamps, to now: Stamps, inTerm newTerm: UInt64) -> Bool {
         let isNewTerm = newTerm != term
         term = newTerm
-        let settled = steps.settle(at: now) + outages.settle(at: now) + setbacks.settle(at: now)
-        guard let jump = now.jump(since: previous) else { return isNewTerm || settled > 0 }
+        let hasSettled = settle(at: now)
+        guard let jump = now.jump(since: previous) else {
+            if hasSettled { rewindCorrections(to: now) }
+            return isNewTerm || hasSettled
+        }
 
         var record = ClockJumpRecord(size: jump.magnitude, at: now)
         record.isBetweenTerms = isNewTerm
         if jump < 0 {
-            setbacks.add(record)
+            setbacks.add(record, mergingWall: min)
             elapsedOffset &+= record.size
             totalSetback = totalSetback.addingSaturated(record.size)
             lastSetback = record
             clearLastAdvance()
         } else if isNewTerm {
             noteBackdating(endedBy: record)
-            outages.add(record)
+            outages.add(record, mergingWall: max)
             if record.size >= ClockLimits.week { lastAdvance = record }
         } else {
             noteBackdating(endedBy: record)
-            steps.add(record)
+            steps.add(record, mergingWall: max)
             lastAdvance = record
             elapsedOffset &-= record.size
         }
         cancelSteps(at: now)
         cancelOutages()
+        rewindCorrections(to: now)
         return true
+    }
+
+    /// Returns whether any jump has settled. No time passed in a step. Once the clock has gone back, an outage may
+    /// contain its correction, whose size is unknown.
+    private mutating func settle(at now: Stamps) -> Bool {
+        let settledSteps = steps.settle(at: now)
+        let settledOutages = outages.settle(at: now)
+        let settledSetbacks = setbacks.settle(at: now)
+        if settledSteps.isEmpty, settledOutages.isEmpty { return !settledSetbacks.isEmpty }
+        let doubtful = settledOutages.filter { totalSetback > 0 || $0.size > ClockLimits.longestPlausibleOutage }
+        for jump in (settledSteps + doubtful).sorted(by: { $0.seenAt < $1.seenAt }) { addCorrection(jump) }
+        return true
+    }
+
+    /// At the limit, the smallest correction joins the next one, which only delays deletion.
+    private mutating func addCorrection(_ jump: ClockJumpRecord) {
+        corrections.append(jump)
+        guard corrections.count > ClockLimits.jumpsPerKind,
+            let smallest = corrections.indices.dropLast().min(by: { corrections[$0].size < corrections[$1].size })
+        else { return }
+        let removed = corrections.remove(at: smallest)
+        corrections[smallest].size = corrections[smallest].size.addingSaturated(removed.size)
+    }
+
+    /// A correction that lies in the future after a setback would delay deletion until the clock is there again.
+    private mutating func rewindCorrections(to now: Stamps) {
+        let latest = now.wall.addingSaturated(setbacks.total)
+        for index in corrections.indices where corrections[index].seenWall > latest {
+            corrections[index].seenWall = latest
+        }
     }
 
     /// A setback between two terms appears smaller by the time that the cluster was down. So what it leaves of a step
@@ -50,7 +84,7 @@ extension ClockRecord {
         steps.removeLast()
         var outage = ClockJumpRecord(size: rest, at: now)
         outage.isBetweenTerms = true
-        outages.add(outage)
+        outages.add(outage, mergingWall: max)
         elapsedOffset &+= rest
     }
 
@@ -93,22 +127,21 @@ extension [ClockJumpRecord] {
     var total: UInt64 { reduce(0) { $0.addingSaturated($1.size) } }
 
     /// At the limit, the newest two are merged, so the older of them settles later.
-    fileprivate mutating func add(_ jump: ClockJumpRecord) {
+    fileprivate mutating func add(_ jump: ClockJumpRecord, mergingWall merge: (UInt64, UInt64) -> UInt64) {
         var jump = jump
         if count >= ClockLimits.jumpsPerKind, let newest = popLast() {
             jump.size = jump.size.addingSaturated(newest.size)
-            jump.seenWall = Swift.min(jump.seenWall, newest.seenWall)
+            jump.seenWall = merge(jump.seenWall, newest.seenWall)
             jump.isBetweenTerms = jump.isBetweenTerms && newest.isBetweenTerms
         }
         append(jump)
     }
 
-    /// Removes the jumps that have held for long enough, and returns their number.
-    fileprivate mutating func settle(at now: Stamps) -> Int {
-        var settled = 0
+    /// Removes the jumps that have held for long enough, and returns them.
+    fileprivate mutating func settle(at now: Stamps) -> [ClockJumpRecord] {
+        var settled: [ClockJumpRecord] = []
         while let oldest = first, now.cluster >= oldest.seenAt.addingSaturated(ClockLimits.settlingTime) {
-            removeFirst()
-            settled += 1
+            settled.append(removeFirst())
         }
         return settled
     }

@@ -67,6 +67,9 @@ public nonisolated struct ClockRecord: Sendable {
   /// Clears the value of `lastAdvance`. Subsequent reads from it will return its default value.
   public mutating func clearLastAdvance() {self._lastAdvance = nil}
 
+  /// The settled forward jumps that may have corrected a clock that was behind, oldest first. They age no data.
+  public var corrections: [ClockJumpRecord] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -146,7 +149,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ClockRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}steps\0\u{1}outages\0\u{1}setbacks\0\u{3}elapsed_offset\0\u{3}total_setback\0\u{3}last_setback\0\u{1}backdated\0\u{3}last_advance\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}steps\0\u{1}outages\0\u{1}setbacks\0\u{3}elapsed_offset\0\u{3}total_setback\0\u{3}last_setback\0\u{1}backdated\0\u{3}last_advance\0\u{1}corrections\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -163,6 +166,7 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 7: try { try decoder.decodeSingularMessageField(value: &self._lastSetback) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.backdated) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._lastAdvance) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.corrections) }()
       default: break
       }
     }
@@ -200,6 +204,9 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._lastAdvance {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    if !self.corrections.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.corrections, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -213,6 +220,7 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs._lastSetback != rhs._lastSetback {return false}
     if lhs.backdated != rhs.backdated {return false}
     if lhs._lastAdvance != rhs._lastAdvance {return false}
+    if lhs.corrections != rhs.corrections {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -9,17 +9,19 @@ public struct FileExpiry: Sendable {
     private let files: FileStore
     private let cluster: Cluster
     private let archive: TaskArchiveReader?
+    private let longestLifetime: Duration
     private let otherUploads: @Sendable () -> Set<String>
 
     /// - Parameter otherUploads: the uploads to keep besides those of unfinished tasks.
     public init(
-        _ files: FileStore, cluster: Cluster, archive: TaskArchiveReader?,
+        _ files: FileStore, cluster: Cluster, archive: TaskArchiveReader?, journal: JournalPolicy,
         keeping otherUploads: @escaping @Sendable () -> Set<String>
     ) {
         self.files = files
         self.cluster = cluster
         self.archive = archive
         self.otherUploads = otherUploads
+        longestLifetime = max(files.limits.uploadLifetime, files.limits.findingsLifetime, journal.resumePeriod)
     }
 
     public var duty: LeaderDuty {
@@ -33,8 +35,8 @@ public struct FileExpiry: Sendable {
                     otherUploads().union(cluster.state.uploadsInUse).union(cluster.state.checkpointFilesInUse)
                         .union(baselines)
                 }
-                let settled = Int64(clamping: cluster.clockReading.settled)
-                while !Task.isCancelled, try await files.removeExpired(notAfter: settled, inUse: inUse) > 0 {}
+                let cutoff = Int64(clamping: cluster.clockReading.expiryCutoff(longestLifetime: longestLifetime))
+                while !Task.isCancelled, try await files.removeExpired(notAfter: cutoff, inUse: inUse) > 0 {}
             }
             return .sleep(Self.interval)
         }

@@ -33,8 +33,8 @@ public struct CheckpointRestorer: Sendable {
             // A resumed task still needs its parts, however long PostgreSQL has been down.
             guard cluster.state.restoringCount == 0 else { return .sleep(Self.expiryInterval) }
             guard cluster.state.keepsJournal, let identity = ClusterIdentity(cluster.state) else { return .idle }
-            let settled = cluster.clockReading.settled
-            while !Task.isCancelled, try await store.removeExpiredParts(atWall: settled, of: identity) > 0 {}
+            let cutoff = cluster.clockReading.expiryCutoff(longestLifetime: policy.resumePeriod)
+            while !Task.isCancelled, try await store.removeExpiredParts(atWall: cutoff, of: identity) > 0 {}
             return .sleep(Self.expiryInterval)
         }
         return [restoring, expiry]

@@ -13,7 +13,7 @@ struct InputsFeature: NodeFeature {
         routeGroups = [UploadRoutes(api.context, files: node.files), SecretRoutes(api.context, vault: node.vault)]
         let cluster = node.cluster
         let expiry = FileExpiry(
-            node.files, cluster: cluster, archive: node.stores?.archive(of: cluster),
+            node.files, cluster: cluster, archive: node.stores?.archive(of: cluster), journal: node.journal.policy,
             keeping: { cluster.state.uploadsOfAutomation })
         duties = [expiry.duty]
     }

@@ -13,6 +13,7 @@ public struct JournalPolicy: Sendable {
     public var recordsPrompts = false
     /// How long a task can be resumed after it failed.
     public var resumeDays = 14
+    public var resumePeriod: Duration { .seconds(resumeDays * 86_400) }
     /// Seals unredacted values. Nil: they are stored as they are.
     public var vault: SecretVault?
 
