@@ -48,12 +48,27 @@ struct PromptStepsTests {
     func secondDeath(hasStarted: Bool) throws {
         var cluster = try Cluster(nodes: 3, version: ClusterState.confirmedRestartSince)
         try cluster.submit("a")
-        try cluster.leave(try #require(try cluster.task("a").assignment).node.rawValue)
+        let first = try #require(try cluster.task("a").assignment)
+        try cluster.leave(first.node.rawValue, applied: first.epoch.rawValue)
         #expect(try cluster.status("a") == .assigned)
         if hasStarted { try cluster.start("a", steps: [0]) }
         try cluster.leave(try #require(try cluster.task("a").assignment).node.rawValue)
         #expect(try cluster.status("a") == (hasStarted ? .failed : .assigned))
         #expect(try cluster.task("a").record.nodeDeaths == (hasStarted ? 2 : 1))
+    }
+
+    @Test("a first death counts towards poison only if the node had applied the assignment", arguments: [false, true])
+    func firstDeath(hasApplied: Bool) throws {
+        var cluster = try Cluster(nodes: 4, version: ClusterState.confirmedRestartSince)
+        try cluster.submit("a")
+        let first = try #require(try cluster.task("a").assignment)
+        try cluster.leave(first.node.rawValue, applied: first.epoch.rawValue - (hasApplied ? 0 : 1))
+        for _ in 0..<(hasApplied ? 1 : 2) {
+            #expect(try cluster.status("a") == .assigned)
+            try cluster.start("a", steps: [0])
+            try cluster.leave(try #require(try cluster.task("a").assignment).node.rawValue)
+        }
+        #expect(try cluster.task("a").record.failure.reasonCode == .poison)
     }
 
     @Test("a step that needs approval is asked for, not begun")

@@ -65,7 +65,7 @@ extension ClusterState {
         case .answered(let outcome, let isDuplicate):
             return seal(envelope: envelope, outcome: outcome, isDuplicate: isDuplicate)
         case .fresh:
-            let outcome = perform(command)
+            let outcome = command.hasBooking ? once(for: command.booking) { $0.perform(command) } : perform(command)
             continueWork()
             remember(outcome, of: envelope)
             return seal(envelope: envelope, outcome: outcome)

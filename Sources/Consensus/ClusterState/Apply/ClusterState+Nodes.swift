@@ -25,6 +25,7 @@ extension ClusterState {
         record.peerAddress = command.peerAddress
         record.httpAddress = command.httpAddress
         record.softwareVersion = command.softwareVersion
+        if let known, known.hasBookings { record.bookings = known.bookings }
         put(record, of: id, announce: known?.bootID != command.bootID || known?.status != .available)
         passProbesOn()
         openSession(boot)
@@ -84,7 +85,7 @@ extension ClusterState {
         releaseTasks(
             of: SessionKey(node: id, boot: BootID(command.bootID)), nodeDied: nodeDied,
             sparing: nodeDied && machineVersion >= Self.silenceSince ? command.leaderID : 0,
-            lastSeen: command.lastSeenIndex)
+            lastSeen: command.lastSeenIndex, applied: command.appliedIndex)
         passProbesOn()
         return .done(count: 1)
     }

@@ -7,12 +7,16 @@ extension ClusterState {
     /// - Parameters:
     ///   - sparing: the leader, whose death would cost more than another's; 0 if nobody knows it.
     ///   - lastSeen: what was assigned later the node has not begun; 0 if nobody knows.
-    mutating func releaseTasks(of boot: SessionKey, nodeDied: Bool, sparing leader: UInt64 = 0, lastSeen: UInt64 = 0) {
+    ///   - applied: the node has begun what was assigned up to this index.
+    mutating func releaseTasks(
+        of boot: SessionKey, nodeDied: Bool, sparing leader: UInt64 = 0, lastSeen: UInt64 = 0, applied: UInt64 = 0
+    ) {
         guard firstAssigned(to: boot) != nil else { return }
         var work = WorkRecord()
         work.nodeDied = nodeDied
         work.sparedNodeID = leader
         work.lastSeenIndex = lastSeen
+        work.appliedIndex = applied
         addWork(.release(boot), work)
     }
 
@@ -48,7 +52,7 @@ extension ClusterState {
             interruptSteps(of: key, &record, onlyOfNode: true)
             removeUploads(of: key)
             if work.nodeDied, work.lastSeenIndex == 0 || record.epoch <= work.lastSeenIndex {
-                countDeath(of: &record)
+                countDeath(of: &record, applied: work.appliedIndex)
                 record.sparedNodeID = work.sparedNodeID
             } else if machineVersion >= Self.silenceSince, record.usedAttempts > 0 {
                 record.interruptions += 1
@@ -69,10 +73,15 @@ extension ClusterState {
         guard machineVersion >= Self.promptStepsSince else { return }
         record.sparedAttempts += min(record.nodeDeaths, record.usedAttempts)
         record.nodeDeaths = 0
+        record.isFirstDeathUnconfirmed = false
         record.suspect = false
     }
 
-    private mutating func countDeath(of record: inout TaskRecord) {
+    private mutating func countDeath(of record: inout TaskRecord, applied: UInt64) {
+        // Later deaths need no such evidence, because the executor has committed `TaskStarted` by then.
+        if record.nodeDeaths == 0, machineVersion >= Self.confirmedRestartSince {
+            record.isFirstDeathUnconfirmed = record.epoch > applied
+        }
         count { $0.nodeDeaths += 1 }
         record.nodeDeaths = record.nodeDeaths == .max ? .max : record.nodeDeaths + 1
         record.suspect = true
@@ -81,8 +90,9 @@ extension ClusterState {
     /// Why a task that lost its node does not get another one; nil if it does.
     private func endOfAttempts(_ record: TaskRecord, allowed: UInt32) -> Failure? {
         let settings = settings
-        if record.nodeDeaths >= settings.poisonNodeDeaths {
-            return Failure(.poison, message: "\(record.nodeDeaths) nodes died while they ran this task")
+        let deaths = Int(record.nodeDeaths) - (record.isFirstDeathUnconfirmed ? 1 : 0)
+        if deaths >= settings.poisonNodeDeaths {
+            return Failure(.poison, message: "\(deaths) nodes died while they ran this task")
         }
         if record.interruptions > limits.interruptionsPerStep * (record.stepsCompleted + 1) {
             return Failure(

@@ -105,6 +105,8 @@ extension ClusterState {
     public static let clockJumpsSince: UInt32 = 13
     /// After a node death, a task counts as running only once its next node has reported the start.
     public static let confirmedRestartSince: UInt32 = 13
+    /// A command can identify its cost, so that the node's next boot can repeat it.
+    public static let bookingsSince: UInt32 = 13
     /// A reassigned task also belongs to its new user, and its callback can be accepted.
     public static let assigneesSince: UInt32 = 13
     /// A finished task keeps its journal until it is evicted, and nodes report their own writes to PostgreSQL.

@@ -23,7 +23,9 @@ extension Command {
     }
 
     /// The machine version that introduced the command, or what it carries.
-    public var machineVersion: UInt32 { hasAct ? max(ClusterState.accessSince, bodyVersion) : bodyVersion }
+    public var machineVersion: UInt32 {
+        max(bodyVersion, hasAct ? ClusterState.accessSince : 0, hasBooking ? ClusterState.bookingsSince : 0)
+    }
 
     private var bodyVersion: UInt32 {
         switch body {
@@ -55,6 +57,7 @@ extension Command {
         case .settingsChanged(let command) where command.settings.learnedSelection > 0: ClusterState.learningSince
         case .stepCompleted(let command) where command.sparesAttempt: ClusterState.promptStepsSince
         case .nodeAvailable(let command) where command.lastSeenIndex > 0: ClusterState.restartIndexSince
+        case .nodeLeft(let command) where command.appliedIndex > 0: ClusterState.confirmedRestartSince
         case .nodeLeft(let command) where command.lastSeenIndex > 0: ClusterState.promptStepsSince
         case .stepCompleted(let command) where command.outcomeCode == .retry || command.retryMilliseconds > 0:
             ClusterState.waitingSince

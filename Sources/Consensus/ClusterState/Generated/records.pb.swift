@@ -556,9 +556,21 @@ public nonisolated struct NodeRecord: Sendable {
 
   public var changedWall: UInt64 = 0
 
+  /// Kept from boot to boot (since 13).
+  public var bookings: BookingsRecord {
+    get {_bookings ?? BookingsRecord()}
+    set {_bookings = newValue}
+  }
+  /// Returns true if `bookings` has been explicitly set.
+  public var hasBookings: Bool {self._bookings != nil}
+  /// Clears the value of `bookings`. Subsequent reads from it will return its default value.
+  public mutating func clearBookings() {self._bookings = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _bookings: BookingsRecord? = nil
 }
 
 /// Table 3, by (node id, boot id): open sessions only.
@@ -727,6 +739,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
   public var suspect: Bool {
     get {_storage._suspect}
     set {_uniqueStorage()._suspect = newValue}
+  }
+
+  /// Nothing shows that the task had begun at the first of its node deaths (since 13).
+  public var isFirstDeathUnconfirmed: Bool {
+    get {_storage._isFirstDeathUnconfirmed}
+    set {_uniqueStorage()._isFirstDeathUnconfirmed = newValue}
   }
 
   public var createdAt: UInt64 {
@@ -1781,6 +1799,9 @@ public nonisolated struct WorkRecord: Sendable {
   /// Release: see NodeLeft (since 7).
   public var lastSeenIndex: UInt64 = 0
 
+  /// Release: see NodeLeft (since 13).
+  public var appliedIndex: UInt64 = 0
+
   /// Rewind: the last revision that PostgreSQL still has, and the key of the task last looked at.
   public var throughRevision: UInt64 = 0
 
@@ -2339,7 +2360,7 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension NodeRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".NodeRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}boot_id\0\u{1}incarnation\0\u{1}name\0\u{3}status_code\0\u{1}slots\0\u{3}machine_version_max\0\u{3}peer_address\0\u{3}http_address\0\u{3}software_version\0\u{3}suspension_reason\0\u{3}changed_at\0\u{3}changed_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}boot_id\0\u{1}incarnation\0\u{1}name\0\u{3}status_code\0\u{1}slots\0\u{3}machine_version_max\0\u{3}peer_address\0\u{3}http_address\0\u{3}software_version\0\u{3}suspension_reason\0\u{3}changed_at\0\u{3}changed_wall\0\u{1}bookings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2359,12 +2380,17 @@ nonisolated extension NodeRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 10: try { try decoder.decodeSingularUInt32Field(value: &self.suspensionReason) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.changedWall) }()
+      case 13: try { try decoder.decodeSingularMessageField(value: &self._bookings) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.bootID != 0 {
       try visitor.visitSingularUInt64Field(value: self.bootID, fieldNumber: 1)
     }
@@ -2401,6 +2427,9 @@ nonisolated extension NodeRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.changedWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.changedWall, fieldNumber: 12)
     }
+    try { if let v = self._bookings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2417,6 +2446,7 @@ nonisolated extension NodeRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.suspensionReason != rhs.suspensionReason {return false}
     if lhs.changedAt != rhs.changedAt {return false}
     if lhs.changedWall != rhs.changedWall {return false}
+    if lhs._bookings != rhs._bookings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2574,7 +2604,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{4}\u{4}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2594,6 +2624,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _storedBytes: UInt64 = 0
     var _nodeDeaths: UInt32 = 0
     var _suspect: Bool = false
+    var _isFirstDeathUnconfirmed: Bool = false
     var _createdAt: UInt64 = 0
     var _createdWall: UInt64 = 0
     var _updatedWall: UInt64 = 0
@@ -2673,6 +2704,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _storedBytes = source._storedBytes
       _nodeDeaths = source._nodeDeaths
       _suspect = source._suspect
+      _isFirstDeathUnconfirmed = source._isFirstDeathUnconfirmed
       _createdAt = source._createdAt
       _createdWall = source._createdWall
       _updatedWall = source._updatedWall
@@ -2809,6 +2841,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 64: try { try decoder.decodeSingularUInt64Field(value: &_storage._descendantCostMicroUsd) }()
         case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._reservations) }()
         case 66: try { try decoder.decodeRepeatedMessageField(value: &_storage._bindings) }()
+        case 67: try { try decoder.decodeSingularBoolField(value: &_storage._isFirstDeathUnconfirmed) }()
         case 70: try { try decoder.decodeSingularUInt64Field(value: &_storage._deadlineElapsed) }()
         case 74: try { try decoder.decodeSingularBoolField(value: &_storage._isRerun) }()
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
@@ -3022,6 +3055,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._bindings.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._bindings, fieldNumber: 66)
       }
+      if _storage._isFirstDeathUnconfirmed != false {
+        try visitor.visitSingularBoolField(value: _storage._isFirstDeathUnconfirmed, fieldNumber: 67)
+      }
       if _storage._deadlineElapsed != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._deadlineElapsed, fieldNumber: 70)
       }
@@ -3057,6 +3093,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._storedBytes != rhs_storage._storedBytes {return false}
         if _storage._nodeDeaths != rhs_storage._nodeDeaths {return false}
         if _storage._suspect != rhs_storage._suspect {return false}
+        if _storage._isFirstDeathUnconfirmed != rhs_storage._isFirstDeathUnconfirmed {return false}
         if _storage._createdAt != rhs_storage._createdAt {return false}
         if _storage._createdWall != rhs_storage._createdWall {return false}
         if _storage._updatedWall != rhs_storage._updatedWall {return false}
@@ -4417,7 +4454,7 @@ nonisolated extension PriorityRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WorkRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{3}node_died\0\u{3}through_revision\0\u{1}cursor\0\u{3}spared_node_id\0\u{3}last_seen_index\0\u{3}deletion_cursor\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{3}node_died\0\u{3}through_revision\0\u{1}cursor\0\u{3}spared_node_id\0\u{3}last_seen_index\0\u{3}deletion_cursor\0\u{3}applied_index\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4432,6 +4469,7 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.sparedNodeID) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.lastSeenIndex) }()
       case 7: try { try decoder.decodeSingularFixed64Field(value: &self.deletionCursor) }()
+      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.appliedIndex) }()
       default: break
       }
     }
@@ -4459,6 +4497,9 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.deletionCursor != 0 {
       try visitor.visitSingularFixed64Field(value: self.deletionCursor, fieldNumber: 7)
     }
+    if self.appliedIndex != 0 {
+      try visitor.visitSingularUInt64Field(value: self.appliedIndex, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4467,6 +4508,7 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.nodeDied != rhs.nodeDied {return false}
     if lhs.sparedNodeID != rhs.sparedNodeID {return false}
     if lhs.lastSeenIndex != rhs.lastSeenIndex {return false}
+    if lhs.appliedIndex != rhs.appliedIndex {return false}
     if lhs.throughRevision != rhs.throughRevision {return false}
     if lhs.cursor != rhs.cursor {return false}
     if lhs.deletionCursor != rhs.deletionCursor {return false}

@@ -135,6 +135,9 @@ extension Cluster {
                         $0.leaderID = identity.node.rawValue
                     }
                     if cause == .lost { $0.lastSeenIndex = lastSeenIndex(of: node, status) }
+                    if cause == .lost, machine.state.machineVersion >= ClusterState.confirmedRestartSince {
+                        $0.appliedIndex = hashes.withLock { hashes in hashes.appliedIndex(of: node) }.rawValue
+                    }
                 }))
     }
 

@@ -28,16 +28,22 @@ extension Cluster {
         try await propose(body, tenant: tenant, act: act, despiteCongestion: despiteCongestion, untilApplied: false)
     }
 
-    public func proposeUntilApplied(_ body: Command.OneOf_Body, tenant: String) async throws(RequestError) -> Outcome {
-        try await propose(body, tenant: tenant, act: nil, despiteCongestion: false, untilApplied: true)
+    /// Waits through a loss of quorum. The command has had no effect after any error but `stopped` and `cancelled`, so
+    /// it can be proposed again even if it is not idempotent.
+    func proposeUntilApplied(
+        _ body: Command.OneOf_Body, tenant: String, booking: Booking?
+    ) async throws(RequestError) -> Outcome {
+        try await propose(body, tenant: tenant, act: nil, despiteCongestion: false, untilApplied: true, booking: booking)
     }
 
     private func propose(
-        _ body: Command.OneOf_Body, tenant: String, act: Act?, despiteCongestion: Bool, untilApplied: Bool
+        _ body: Command.OneOf_Body, tenant: String, act: Act?, despiteCongestion: Bool, untilApplied: Bool,
+        booking: Booking? = nil
     ) async throws(RequestError) -> Outcome {
         if let halted { throw .stopped(reason: halted.reason) }
         try await waitForSession()
-        let command = command(body, askedForBy: act)
+        var command = command(body, askedForBy: act)
+        if let booking { command.booking = booking }
         guard !body.bringsWork || hasRoomForWork else { throw .diskFull }
         guard !body.bringsWork || despiteCongestion || !server.isCongested else { throw .overloaded }
         guard mayPropose(command) else { return .rejected(.invalid(field: "machine_version")) }

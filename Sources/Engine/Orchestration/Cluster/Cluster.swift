@@ -17,6 +17,7 @@ public final class Cluster: Sendable {
     let watch: StandingWatch
     let waiters: TaskWaiters
     let sessionGate: SessionGate
+    let pendingCosts: PendingCosts
     let pace = DutyPace()
     let contact = LeaderContact()
     let hashes: Mutex<HashExchange>
@@ -133,6 +134,8 @@ public final class Cluster: Sendable {
                 snapshot: hooks.snapshot, failed: hooks.failed),
             logger: logger)
         sessionGate = SessionGate(limits: configuration.server.limits)
+        pendingCosts = PendingCosts(
+            dataDirectory: configuration.server.folder, boot: server.identity.boot.rawValue, logger: logger)
         let session = Envelope.Session(node: server.identity.node, boot: server.identity.boot)
         machine.session = session
         _ = observers.add { waiters.notify($0) }
@@ -171,11 +174,14 @@ public final class Cluster: Sendable {
         let limits = configuration.limits
         let ticksPerHashReport = max(1, limits.hashReportMilliseconds / limits.dutyMilliseconds)
         let ticksPerFullPass = max(1, limits.idleDutyMilliseconds / limits.dutyMilliseconds)
+        let ticksPerCostSave = max(1, PendingCosts.saveIntervalMilliseconds / limits.dutyMilliseconds)
         let isTicking = ticker.start("amas-member", intervalMilliseconds: limits.dutyMilliseconds) { [self] tick in
             performDuties(onlyIfChanged: !tick.isMultiple(of: ticksPerFullPass))
             if tick.isMultiple(of: ticksPerHashReport) { reportHash() }
+            if tick.isMultiple(of: ticksPerCostSave) { pendingCosts.saveOverdue() }
         }
         precondition(isTicking, "cannot create the thread amas-member")
+        bookRecoveredCosts()
         return address
     }
 
@@ -202,8 +208,10 @@ public final class Cluster: Sendable {
         condition.withLock { $0.isDraining = true }
         ticker.stop()
         sessionGate.shut(.stopped(reason: "the node is stopping"))
+        async let saved: Void = pendingCosts.saveAll()
         await leave()
         await server.stop()
+        await saved
     }
 
     // MARK: What is known

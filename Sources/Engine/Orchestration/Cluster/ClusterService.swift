@@ -19,9 +19,9 @@ public protocol ClusterService: DutyHost {
     func propose(
         _ body: Command.OneOf_Body, tenant: String, act: Act?, despiteCongestion: Bool
     ) async throws(RequestError) -> Outcome
-    /// Waits through a loss of quorum. The command has had no effect after any error but `stopped` and `cancelled`, so
-    /// it can be proposed again even if it is not idempotent.
-    func proposeUntilApplied(_ body: Command.OneOf_Body, tenant: String) async throws(RequestError) -> Outcome
+    /// Returns once the cost is added to its task, or after a few seconds; the booking then goes on, also after a restart.
+    /// A cancellation changes nothing, because the call is paid for.
+    func bookCost(_ report: UsageReported, tenant: String) async
     /// Returns whether somebody else, the target if one is named, leads.
     func transferLeadership(to target: NodeID?) async -> Bool
     /// What a change of the members waits for, as far as this node knows.

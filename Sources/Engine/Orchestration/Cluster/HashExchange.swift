@@ -95,6 +95,9 @@ struct HashExchange: Sendable {
         voters.quorumValue { $0 == node ? applied : agreed[$0] ?? .zero } ?? .zero
     }
 
+    /// The last entry that the member is known to have applied.
+    func appliedIndex(of member: NodeID) -> LogIndex { agreed[member] ?? .zero }
+
     /// Whether all of these members are known to share this node's hash at `index`.
     func isAgreed(through index: LogIndex, by members: [NodeID]) -> Bool {
         dissenters.isEmpty && members.allSatisfy { agreed[$0, default: .zero] >= index }

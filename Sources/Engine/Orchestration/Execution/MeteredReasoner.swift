@@ -68,7 +68,7 @@ struct MeteredReasoner: Reasoner {
         command.isCurrent = true
         command.reservation = reservation
         command.usage = run.expenses.spent(by: ordinal) ?? StepUsage()
-        await CostBooking(cluster: run.cluster, tenant: run.key.tenant).book(command)
+        await run.cluster.bookCost(command, tenant: run.key.tenant)
         run.expenses.subtract(command.usage, from: ordinal)
     }
 

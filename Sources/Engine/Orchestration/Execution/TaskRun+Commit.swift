@@ -38,13 +38,18 @@ extension TaskRun {
     ///
     /// Also in a run that was cancelled: whether a result came before its cancellation, and what it has cost, is for the log to say.
     func commit(_ body: Command.OneOf_Body) async -> CommitResult {
+        var booking = openBooking(for: body)
+        defer { cluster.pendingCosts.close(booking) }
         var pause = Self.firstPause
         while true {
             do throws(RequestError) {
-                if let result = judge(try await proposeToTheEnd(body).get()) { return result }
+                if let result = judge(try await proposeToTheEnd(body, booking: booking).get()) { return result }
             } catch {
                 switch error {
-                case .stopped, .cancelled: return .stopped
+                case .stopped, .cancelled:
+                    leaveCostToNextBoot(of: body)
+                    booking = nil
+                    return .stopped
                 case .tooLarge(let limit): return .refused("the command exceeds the limit of \(limit) bytes")
                 case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull: break
                 }
@@ -85,11 +90,11 @@ extension TaskRun {
     }
 
     /// In a task of its own, which only the end of the node cancels.
-    func proposeToTheEnd(_ body: Command.OneOf_Body) async -> Result<Outcome, RequestError> {
+    func proposeToTheEnd(_ body: Command.OneOf_Body, booking: Booking? = nil) async -> Result<Outcome, RequestError> {
         if Task.isCancelled, isStopping() { return .failure(.cancelled) }
         let proposal = Task { [cluster, tenant = key.tenant] () async -> Result<Outcome, RequestError> in
             do throws(RequestError) {
-                return .success(try await cluster.proposeUntilApplied(body, tenant: tenant))
+                return .success(try await cluster.proposeUntilApplied(body, tenant: tenant, booking: booking))
             } catch {
                 return .failure(error)
             }

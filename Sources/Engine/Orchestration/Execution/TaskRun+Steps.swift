@@ -298,20 +298,4 @@ extension TaskRun {
         if let composer = report.usage { (usage.provider, usage.model) = (composer.provider, composer.model) }
         return usage
     }
-
-    /// What came to no result that the log has taken was paid for all the same: it was cancelled, fenced or too late.
-    @inline(never)
-    func bookExpenses() async {
-        for (ordinal, usage) in expenses.unbooked where usage.inputTokens + usage.outputTokens + usage.costMicroUsd > 0
-        {
-            // A stopping node does not wait for its proposals, so a step's result may yet bring this cost.
-            if Task.isCancelled, isStopping() { return }
-            var report = UsageReported()
-            report.taskID = key.id
-            report.epoch = epoch.rawValue
-            report.step = ordinal
-            report.usage = usage
-            await CostBooking(cluster: cluster, tenant: key.tenant).book(report)
-        }
-    }
 }

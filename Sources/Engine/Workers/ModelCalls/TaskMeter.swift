@@ -176,7 +176,7 @@ package struct TaskMeter: Sendable {
         command.usage.inputTokens = UInt64(clamping: call.usage.input)
         command.usage.outputTokens = UInt64(clamping: call.usage.output)
         command.usage.costMicroUsd = UInt64(clamping: call.cost.amount)
-        await CostBooking(cluster: cluster, tenant: key.tenant).book(command)
+        await cluster.bookCost(command, tenant: key.tenant)
     }
 }
 

@@ -116,8 +116,8 @@ final class TestCluster: ClusterService {
 
     func name(of node: NodeID) -> String { "n\(node)" }
 
-    func proposeUntilApplied(_ body: Command.OneOf_Body, tenant: String) async throws(RequestError) -> Outcome {
-        try await propose(body, tenant: tenant, act: nil)
+    func bookCost(_ report: UsageReported, tenant: String) async {
+        _ = await Task { try? await propose(.usageReported(report), tenant: tenant, act: nil) }.value
     }
 
     func propose(

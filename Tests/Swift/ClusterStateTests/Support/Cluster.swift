@@ -102,7 +102,7 @@ struct Cluster {
 
     @discardableResult
     mutating func leave(
-        _ node: UInt64, boot: UInt64 = 1, cause: DepartureCode = .lost, leader: UInt64 = 0
+        _ node: UInt64, boot: UInt64 = 1, cause: DepartureCode = .lost, leader: UInt64 = 0, applied: UInt64 = 0
     ) throws -> Applied {
         try propose(
             .nodeLeft(
@@ -112,6 +112,7 @@ struct Cluster {
                     $0.proposerTerm = term.rawValue
                     $0.departureCode = cause
                     $0.leaderID = leader
+                    $0.appliedIndex = applied
                 }))
     }
 
