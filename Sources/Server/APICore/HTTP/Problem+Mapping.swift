@@ -26,7 +26,7 @@ extension Problem {
     package init(read error: RequestError) {
         switch error {
         case .noQuorum, .cutOff:
-            self.init(.noQuorum, "use ?consistency=stale to read this node's local state")
+            self.init(.noQuorum, "a GET with ?consistency=stale reads this node's local state, once it has any")
         case .timedOut: self.init(.readTimeout, "this node did not catch up in time")
         case .overloaded: self.init(.overloaded, "too many reads are waiting for the leader")
         case .tooLarge, .diskFull: self.init(.internal)

@@ -29,9 +29,12 @@ package struct TaskCommands: RequestHandler {
     package func firstOutcome(under idempotency: IdempotencyKey?, _ call: Call, despite problem: Problem)
         throws(Problem) -> Accepted
     {
-        guard problem.dependsOnState, let idempotency,
-            let first = cluster.state.firstOutcome(of: idempotency, tenant: call.tenant)
-        else { throw problem }
+        guard problem.dependsOnState, let idempotency else { throw problem }
+        let state = cluster.state
+        guard let first = state.firstOutcome(of: idempotency, tenant: call.tenant) else {
+            guard state.knows(idempotency, tenant: call.tenant) else { throw problem }
+            throw Problem(.idempotencyConflict, "send the same body as in the first request, or use a new key")
+        }
         metrics.idempotencyReplays.increment()
         return Accepted(key: first.task, revision: first.revision, isReplayed: true)
     }
