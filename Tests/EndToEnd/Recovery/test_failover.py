@@ -179,11 +179,11 @@ def test_the_last_writes_of_a_crashed_node_are_not_lost_silently(own_cluster):
     job = agent.start()
     eventually(lambda: metric(cluster, "state_rows", "documents") >= len(NODES) ** 2, "the nodes' first reports")
     with lost_in_failover(cluster):
+        # A regular stop is no possible loss.
         cluster.script("kill", "node1", "TERM")
         agent.log_and_call_model(job)
         cluster.script("kill", "node3", "KILL")
-        # It has no quorum for its last report.
-        cluster.script("kill", "node2", "TERM")
+        cluster.script("kill", "node2", "KILL")
     for node in NODES:
         cluster.script("start", node)
 
