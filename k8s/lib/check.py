@@ -86,9 +86,16 @@ def check_worker_scaling(objects):
     selector = 'amas_queue_version_steps{{job="amas/amas", queue="billing", instance="{}", version="{}", state="{}"}}'
     series = [{"series": selector.format(node, version, state), "values": str(count)}
               for node in "abc" for version, state, count in steps]
-    query = {"expr": at(scaler, "spec.triggers.0.metadata.query"), "exp_samples": [{"labels": "{}", "value": 56}]}
+    idle = [{"series": 'amas_queue_workers{job="amas/amas", queue="billing", instance="a"}', "values": "2"}]
+    cut_off = [{"series": selector.format("d", own, "queued"), "values": "500"},
+               {"series": 'amas_raft_has_leader{job="amas/amas", instance="d"}', "values": "0"}]
+    tests = []
+    for inputs, expected in (series + idle + cut_off, [56]), (idle + cut_off, [0]), (cut_off, []):
+        samples = [{"labels": "{}", "value": value} for value in expected]
+        query = {"expr": at(scaler, "spec.triggers.0.metadata.query"), "exp_samples": samples}
+        tests.append({"interval": "1m", "input_series": inputs, "promql_expr_test": [query]})
     with tempfile.NamedTemporaryFile("w") as file:
-        yaml.safe_dump({"tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [query]}]}, file)
+        yaml.safe_dump({"tests": tests}, file)
         subprocess.run(["promtool", "test", "rules", file.name], stdout=subprocess.DEVNULL, check=True)
     print("✓ the query that scales workers counts each queued and running step of their version once")
 

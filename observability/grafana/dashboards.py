@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Defines the seven dashboards. Run it to write dashboards/*.json; ../check fails if those are stale."""
 
-from panels import FOLDER, by, graph, quantile, rate, render, row, series, stat, states
+from panels import FOLDER, by, graph, of_connected_nodes, quantile, rate, render, row, series, stat, states
 
 HTTP = "http_server_request_duration_seconds"
 DB = "db_client_operation_duration_seconds"
@@ -125,17 +125,17 @@ DASHBOARDS = {
               "3600 * " + rate("amas_agent_cost_usd_total", "agent")),
         row("Workers and MCP"),
         graph("Steps in worker queues", "Delayed steps have failed and wait for their next attempt.", "short",
-              by("max", "amas_queue_steps", "queue, state")),
+              of_connected_nodes("max", "amas_queue_steps", "queue, state")),
         graph("Workers", "Workers that are asking for steps or running them, by queue.", "none",
-              by("max", "amas_queue_workers", "queue")),
+              of_connected_nodes("max", "amas_queue_workers", "queue")),
         graph("Oldest waiting step", "Time that it has waited for a worker, by queue.", "s",
-              by("min", "amas_queue_oldest_step_age_seconds", "queue")),
+              of_connected_nodes("min", "amas_queue_oldest_step_age_seconds", "queue")),
         graph("Unclaimable steps", "No connected worker has their agent, version or protocol.", "short",
-              by("min", "amas_queue_unclaimable_steps", "queue")),
+              of_connected_nodes("min", "amas_queue_unclaimable_steps", "queue")),
         graph("Steps by version", "Queued steps need a worker of their version now, and waiting ones later.", "short",
-              by("max", "amas_queue_version_steps", "queue, version, state")),
+              of_connected_nodes("max", "amas_queue_version_steps", "queue, version, state")),
         graph("Workers by version", "A version that has steps or is deployed needs a worker.", "none",
-              by("max", "amas_queue_version_workers", "queue, version")),
+              of_connected_nodes("max", "amas_queue_version_workers", "queue, version")),
         graph("Diverged replays", "Replays that left their stored path, and failed or continued.", "ops",
               rate("amas_replay_divergences_total", "queue, outcome")),
         graph("Task moves", "Requests to move a task to another version.", "ops", rate("amas_task_moves_total", "outcome")),

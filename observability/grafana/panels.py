@@ -21,6 +21,12 @@ def by(operator, metric, labels="", *matchers):
     return aggregate(operator, labels, series(metric, *matchers))
 
 
+def of_connected_nodes(operator: str, metric: str, labels: str) -> str:
+    """A node without a leader reports a frozen state."""
+    connected = f"{series(metric)} unless on (job, instance) {series('amas_raft_has_leader')} == 0"
+    return aggregate(operator, labels, connected)
+
+
 def rate(metric, labels="", *matchers):
     return aggregate("sum", labels, f"rate({series(metric, *matchers)}[$__rate_interval])")
 

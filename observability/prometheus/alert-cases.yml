@@ -83,6 +83,8 @@ AmasQueueWithoutWorker:
   amas_queue_steps{queue="idle", state="waiting"}: "0+0"
   amas_queue_workers{queue="idle"}: "0+0"
   amas_queue_workers{queue="other"}: "2+0"
+  amas_queue_workers{queue="billing", instance="node3"}: "1+0"
+  amas_raft_has_leader{instance="node3"}: "0+0"
 AmasVersionWithoutWorker:
   amas_queue_version_steps{queue="billing", version="v1", state="waiting"}: "3+0"
   amas_queue_version_workers{queue="billing", version="v1"}: ["1 0 0 0 1+0", "0+0"]
@@ -91,14 +93,20 @@ AmasVersionWithoutWorker:
   amas_queue_version_workers{queue="billing", version="v0"}: "0+0"
   amas_queue_version_steps{queue="billing", state="waiting"}: "3+0"
   amas_queue_version_workers{queue="billing"}: "0+0"
+  amas_queue_version_workers{queue="billing", version="v1", instance="node3"}: "1+0"
+  amas_raft_has_leader{instance="node3"}: "0+0"
 AmasStepsUnclaimable:
   amas_queue_unclaimable_steps{queue="billing"}: ["0 2 2 2 2 0+0", "2+0"]
   amas_queue_workers{queue="billing"}: "1+0"
   amas_queue_unclaimable_steps{queue="abandoned"}: "3+0"
   amas_queue_workers{queue="abandoned"}: "0+0"
+  amas_queue_unclaimable_steps{queue="billing", instance="node3"}: "0+0"
+  amas_raft_has_leader{instance="node3"}: "0+0"
 AmasQueueBacklog:
   amas_queue_oldest_step_age_seconds{queue="billing"}: ["590+0", "0+50"]
   amas_queue_oldest_step_age_seconds{queue="billing", instance="node2"}: "0+60"
+  amas_queue_oldest_step_age_seconds{queue="billing", instance="node3"}: "0+0"
+  amas_raft_has_leader{instance="node3"}: "0+0"
 AmasReplayDiverged:
   amas_replay_divergences_total{queue="billing", outcome="failed"}: ["0+0", "_ _ 1+0"]
 AmasPredictionModelsUnhealthy:
@@ -138,6 +146,8 @@ AmasPostgresDown:
   amas_health_check{name="postgresql"}: ["1+0", "0+0"]
 AmasOutboxStuck:
   amas_outbox_oldest_age_seconds: ["500+0", "0+60"]
+  amas_outbox_oldest_age_seconds{instance="node3"}: "0+0"
+  amas_raft_has_leader{instance="node3"}: "0+0"
 AmasPostgresLostHistory:
   amas_projection_losses_total: ["0+0", "0 0 1+0"]
 AmasJournalDropped:

@@ -1,5 +1,6 @@
 # Severity "page": clients are affected, or soon will be. Severity "ticket": can wait until working hours.
 # Burn rates and windows: The Site Reliability Workbook, table 5-8.
+# A node without a leader reports a frozen state, so the alerts on queues and the outbox leave it out.
 groups:
   - name: amas-slo
     rules:
@@ -247,8 +248,8 @@ groups:
           dashboard: /d/amas-tasks
       - alert: AmasQueueWithoutWorker
         expr: |
-          max by (job, queue) (amas_queue_steps{state="waiting"}) > 0
-          and max by (job, queue) (amas_queue_workers) == 0
+          max by (job, queue) (amas_queue_steps{state="waiting"} unless on (job, instance) amas_raft_has_leader == 0) > 0
+          and max by (job, queue) (amas_queue_workers unless on (job, instance) amas_raft_has_leader == 0) == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -259,9 +260,9 @@ groups:
         # Suspended steps count too, so that the alert fires before they wake up.
         expr: |
           sum by (job, queue, version) (
-            max by (job, queue, version, state) (amas_queue_version_steps{version!="", state=~"queued|waiting"})
+            max by (job, queue, version, state) (amas_queue_version_steps{version!="", state=~"queued|waiting"} unless on (job, instance) amas_raft_has_leader == 0)
           ) > 0
-          and max by (job, queue, version) (amas_queue_version_workers) == 0
+          and max by (job, queue, version) (amas_queue_version_workers unless on (job, instance) amas_raft_has_leader == 0) == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -270,8 +271,8 @@ groups:
           dashboard: /d/amas-tasks
       - alert: AmasStepsUnclaimable
         expr: |
-          min by (job, queue) (amas_queue_unclaimable_steps) > 0
-          and max by (job, queue) (amas_queue_workers) > 0
+          min by (job, queue) (amas_queue_unclaimable_steps unless on (job, instance) amas_raft_has_leader == 0) > 0
+          and max by (job, queue) (amas_queue_workers unless on (job, instance) amas_raft_has_leader == 0) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -279,8 +280,7 @@ groups:
           runbook: observability/runbooks.md#amasstepsunclaimable
           dashboard: /d/amas-tasks
       - alert: AmasQueueBacklog
-        # A node that is cut off still sees steps that have been claimed since.
-        expr: min by (job, queue) (amas_queue_oldest_step_age_seconds) > 600
+        expr: min by (job, queue) (amas_queue_oldest_step_age_seconds unless on (job, instance) amas_raft_has_leader == 0) > 600
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -425,7 +425,7 @@ groups:
           runbook: observability/runbooks.md#amaspostgresdown
           dashboard: /d/amas-data
       - alert: AmasOutboxStuck
-        expr: min by (job) (amas_outbox_oldest_age_seconds) > 600
+        expr: min by (job) (amas_outbox_oldest_age_seconds unless on (job, instance) amas_raft_has_leader == 0) > 600
         for: 2m
         labels: {severity: page}
         annotations:

@@ -336,9 +336,9 @@ spec:
         runbook: observability/runbooks.md#amasdeadletters
         dashboard: /d/amas-tasks
     - alert: AmasQueueWithoutWorker
-      expr: 'max by (job, queue) (amas_queue_steps{state="waiting"}) > 0
+      expr: 'max by (job, queue) (amas_queue_steps{state="waiting"} unless on (job, instance) amas_raft_has_leader == 0) > 0
 
-        and max by (job, queue) (amas_queue_workers) == 0
+        and max by (job, queue) (amas_queue_workers unless on (job, instance) amas_raft_has_leader == 0) == 0
 
         '
       for: 5m
@@ -349,8 +349,8 @@ spec:
         runbook: observability/runbooks.md#amasqueuewithoutworker
         dashboard: /d/amas-tasks
     - alert: AmasVersionWithoutWorker
-      expr: "sum by (job, queue, version) (\n  max by (job, queue, version, state) (amas_queue_version_steps{version!=\"\", state=~\"queued|waiting\"})\n) > 0\nand max by (job, queue, version) (amas_queue_version_workers)\
-        \ == 0\n"
+      expr: "sum by (job, queue, version) (\n  max by (job, queue, version, state) (amas_queue_version_steps{version!=\"\", state=~\"queued|waiting\"} unless on (job, instance) amas_raft_has_leader == 0)\n\
+        ) > 0\nand max by (job, queue, version) (amas_queue_version_workers unless on (job, instance) amas_raft_has_leader == 0) == 0\n"
       for: 5m
       labels:
         severity: ticket
@@ -359,9 +359,9 @@ spec:
         runbook: observability/runbooks.md#amasversionwithoutworker
         dashboard: /d/amas-tasks
     - alert: AmasStepsUnclaimable
-      expr: 'min by (job, queue) (amas_queue_unclaimable_steps) > 0
+      expr: 'min by (job, queue) (amas_queue_unclaimable_steps unless on (job, instance) amas_raft_has_leader == 0) > 0
 
-        and max by (job, queue) (amas_queue_workers) > 0
+        and max by (job, queue) (amas_queue_workers unless on (job, instance) amas_raft_has_leader == 0) > 0
 
         '
       for: 10m
@@ -372,7 +372,7 @@ spec:
         runbook: observability/runbooks.md#amasstepsunclaimable
         dashboard: /d/amas-tasks
     - alert: AmasQueueBacklog
-      expr: min by (job, queue) (amas_queue_oldest_step_age_seconds) > 600
+      expr: min by (job, queue) (amas_queue_oldest_step_age_seconds unless on (job, instance) amas_raft_has_leader == 0) > 600
       for: 10m
       labels:
         severity: ticket
@@ -532,7 +532,7 @@ spec:
         runbook: observability/runbooks.md#amaspostgresdown
         dashboard: /d/amas-data
     - alert: AmasOutboxStuck
-      expr: min by (job) (amas_outbox_oldest_age_seconds) > 600
+      expr: min by (job) (amas_outbox_oldest_age_seconds unless on (job, instance) amas_raft_has_leader == 0) > 600
       for: 2m
       labels:
         severity: page

@@ -55,7 +55,7 @@ export function Workers(): ReactElement {
                 <strong>
                   No worker of {queue.name} can take {plural(queue.unclaimable, "step")}.
                 </strong>{" "}
-                Start one that has their agent, version and protocol.
+                Start one that has the required agent, version and protocol.
                 {queue.unclaimable_agents.length > 0 && ` Agents: ${queue.unclaimable_agents.join(", ")}.`}
               </Notice>
             ))}
