@@ -181,6 +181,7 @@ def test_the_last_writes_of_a_crashed_node_are_not_lost_silently(own_cluster):
     with lost_in_failover(cluster):
         # A regular stop is no possible loss.
         cluster.script("kill", "node1", "TERM")
+        await_row(cluster, "write_receipts WHERE kind = 'unreported'")
         agent.log_and_call_model(job)
         cluster.script("kill", "node3", "KILL")
         cluster.script("kill", "node2", "KILL")
