@@ -93,6 +93,7 @@ class MockProviders(ThreadingHTTPServer):
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
+        self.holds_next_call = False
         self.held = threading.Event()
         self.released = threading.Event()
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -112,7 +113,8 @@ class Handler(BaseHTTPRequestHandler):
         text = request["messages"][-1]["content"]
         if text == "fail" and request["model"] == "large-1":
             return self.send_error(500)
-        if text == "hold":
+        if text == "hold" or self.server.holds_next_call:
+            self.server.holds_next_call = False
             self.server.held.set()
             self.server.released.wait()
         field = "delta" if request.get("stream") else "message"

@@ -4,27 +4,44 @@ import contextlib
 import os
 import signal
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-from callers import COST, catch_up
+import pytest
+from callers import CODE, COST, catch_up
 from harness import NODES, eventually, unique
 
 
+def has_exited(process):
+    try:
+        return "zombie" in Path(f"/proc/{process}/status").read_text()
+    except OSError:
+        return True
+
+
 @contextlib.contextmanager
-def alone(cluster, node):
+def alone(cluster, node, final_signal=None):
+    """With a signal, the node stops before the others are back, and then starts again."""
     others = [cluster.pid(each) for each in NODES if each != node]
     for process in others:
         os.kill(process, signal.SIGSTOP)
     try:
         yield
+        if final_signal:
+            process = cluster.pid(node)
+            os.kill(process, final_signal)
+            eventually(lambda: has_exited(process), "the node's exit")
     finally:
         for process in others:
             os.kill(process, signal.SIGCONT)
+    if final_signal:
+        cluster.up()
     for url in [*map(cluster.node_url, NODES), cluster.url]:
         path = "/api/v1/cluster/settings?consistency=strong"
         eventually(lambda url=url, path=path: cluster.send("GET", path, url=url).status == 200, "the quorum")
 
 
-def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, alice):
+@pytest.mark.parametrize("final_signal", [None, signal.SIGKILL, pytest.param(signal.SIGTERM, marks=pytest.mark.slow)])
+def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, alice, final_signal):
     name = unique("agent")
     alice.api("POST", "/agents", {"name": name, "queue": name})
     task = alice.api("POST", "/tasks", {"title": "a task", "task_type": name})["task_id"]
@@ -38,7 +55,7 @@ def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, a
     with ThreadPoolExecutor() as pool:
         call = pool.submit(worker.chat, text="hold", node=node)
         assert providers.held.wait(60)
-        with alone(cluster, node):
+        with alone(cluster, node, final_signal):
             # The leader still appends this cost, and learns only later whether it was committed.
             providers.released.set()
             assert call.result().status == 200
@@ -54,3 +71,26 @@ def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, a
     eventually(lambda: cost() >= 2 * COST, "both costs")
     alice.send("POST", "/api/v1/work/complete", {"lease": job["lease"], "result": 1}).require_success("complete")
     assert cost() == 2 * COST
+
+
+@pytest.mark.slow
+def test_a_step_that_ends_without_a_quorum_keeps_its_cost_through_a_restart(cluster, alice):
+    providers = cluster.providers
+    providers.held.clear()
+    providers.released.clear()
+    providers.holds_next_call = True
+    task = alice.api("POST", "/tasks", CODE)["task_id"]
+    assert providers.held.wait(60)
+
+    def metadata():
+        return alice.api("GET", f"/tasks/{task}?consistency=strong")["execution_metadata"]
+
+    def ledger_cost():
+        return sum(call["cost_usd"] for call in alice.calls() if call["task_id"] == task)
+
+    node = metadata()["node"]
+    with alone(cluster, node, signal.SIGTERM):
+        providers.released.set()
+    cluster.wait_for(task)
+    eventually(lambda: metadata()["cost_usd"] == pytest.approx(ledger_cost()), "the cost of all calls")
+    assert ledger_cost() > 0
