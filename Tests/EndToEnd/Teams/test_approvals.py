@@ -35,6 +35,7 @@ def test_a_repeated_decision_gets_its_first_outcome(alice, decision):
     request = "POST", f"/tasks/{awaiting_approval(alice, alice)}/{decision}", {"request": "pay"}
     key = {"Idempotency-Key": unique("key")}
     assert [alice.send(*request, **headers).status for headers in (key, key, {})] == [202, 202, 409]
+    assert alice.send(*request[:2], {"reason": "another body"}, **key).status == 422
 
 
 def test_a_repeated_submission_gets_its_task_after_the_agent_was_deleted(cluster, alice):
