@@ -1,5 +1,7 @@
 """A call of the new version has the name of a stored one, but another function or other arguments."""
 
+import asyncio
+
 import amas
 import pytest
 
@@ -163,3 +165,35 @@ def test_a_renamed_function_keeps_its_value_after_new_work(deployment):
     run.send("go", 1)
     run.send("go", 2)
     assert run.result() == "welcome"
+
+
+def test_no_branch_acts_beside_a_call_that_would_repeat_a_reserved_one(deployment):
+    async def charge():
+        ctx = amas.current()
+        deployment.effects.append(ctx.idempotency_key)
+        await asyncio.sleep(3600 if ctx.version == "1" else 0)
+
+    async def billing(ctx):
+        await ctx.astep("load", asyncio.sleep, 0.2)
+        if ctx.version == "1":
+            deployment.environment._cluster.expire(ctx.api_key)
+        await ctx.astep("call", charge)
+
+    async def shipping(ctx, number):
+        await ctx.astep("call", str, number)
+        if ctx.version == "2":
+            await deployment.do_async(ctx, "ship")
+
+    async def agent(ctx):
+        if (ctx.version, ctx.attempt) == ("1", 2):
+            raise amas.NonRetryableError("stop after the crash")
+        branches = [shipping(ctx, number) for number in range(8)]
+        if ctx.version == "1":
+            branches.append(ctx.astep("call", charge))
+        await asyncio.gather(*branches, billing(ctx))
+
+    run = deployment.start(agent)
+    before = list(deployment.effects)
+    deployment.deploy(agent, "2")
+    run.resume()
+    assert (deployment.has_diverged, deployment.effects) == (True, before)

@@ -10,7 +10,6 @@ import pytest
 from amas.testing import Environment
 from support import echo, fail_once
 
-
 OLD = "reserve", "charge", "receive go", "ship"
 
 

@@ -94,6 +94,8 @@ class Guard:
         self._attempt: GuardedAttempt = attempt
         # The waiting actions that have marks ahead of them.
         self._suspects: set[Action] = set()
+        # The waiting new calls that equal a stored one. They diverge unless another branch reaches that.
+        self._repetitions: dict[Call, Action] = {}
         # The approval requests that could not wait. The other branches replay until these are decided.
         self.deferred: set[Action] = set()
         # The actions that went on although a mark was ahead. Another branch may yet reach that mark.
@@ -143,9 +145,12 @@ class Guard:
         action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt, call)
         is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
         if is_in_run or ((self.is_strict or takes_message) and not self.has_read_cancellation):
-            yield from self._enforce(action, may_wait)
-            if may_wait and call.has_key:
-                self._refuse_repetition(call, action)
+            if may_wait and call.has_key and self._repeated_mark(call):
+                self._repetitions[call] = action
+            try:
+                yield from self._enforce(action, may_wait)
+            finally:
+                self._repetitions.pop(call, None)
             return
         if notes.is_framework:
             # It may be a stored run or tool under another name.
@@ -211,6 +216,10 @@ class Guard:
                 # The others wait for this branch, for example for its place in a pool.
                 self._has_stalled = True
             yield stall.next_delay()
+        # The first branch to go on decides for all, or it could act before another one fails.
+        for call, action in self._repetitions.copy().items():
+            if mark := self._repeated_mark(call):
+                self._attempt.suspend(Diverged(f"{action.describe_divergence(mark)} {ADVICE}"))
 
     def is_any_branch_replaying(self) -> bool:
         with self._attempt.lease.lock:
@@ -297,12 +306,10 @@ class Guard:
         problem = describe_change(call, stored, mark.describe())
         self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
 
-    def _refuse_repetition(self, call: Call, action: Action) -> None:
-        """The matcher has left an equal checkpoint to another branch, which in the new code does something else."""
+    def _repeated_mark(self, call: Call) -> Mark | None:
+        """An equal checkpoint that the matcher has left to another branch, which the new code may not have."""
         with self._attempt.lease.lock:
-            mark = earliest(filter(self._has_moved, self.path.unreached_twins(call)))
-        if mark:
-            self._attempt.suspend(Diverged(f"{action.describe_divergence(mark)} {ADVICE}"))
+            return earliest(filter(self._has_moved, self.path.unreached_twins(call)))
 
     def _suspect(self, action: Action) -> bool:
         level = action.place.branch.level
