@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import signal
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -18,6 +19,17 @@ def has_exited(process):
         return True
 
 
+def has_written_ledger(cluster, node):
+    text = cluster.send("GET", "/metrics", url=cluster.node_url(node)).text
+    return float(re.search(r"^amas_usage_buffered_calls (\S+)", text, re.M)[1]) == 0
+
+
+def stop(cluster, node, number):
+    process = cluster.pid(node)
+    os.kill(process, number)
+    eventually(lambda: has_exited(process), "the node's exit")
+
+
 @contextlib.contextmanager
 def alone(cluster, node, final_signal=None):
     """With a signal, the node stops before the others are back, and then starts again."""
@@ -27,9 +39,7 @@ def alone(cluster, node, final_signal=None):
     try:
         yield
         if final_signal:
-            process = cluster.pid(node)
-            os.kill(process, final_signal)
-            eventually(lambda: has_exited(process), "the node's exit")
+            stop(cluster, node, final_signal)
     finally:
         for process in others:
             os.kill(process, signal.SIGCONT)
@@ -76,11 +86,7 @@ def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, a
 @pytest.mark.slow
 def test_a_step_that_ends_without_a_quorum_keeps_its_cost_through_a_restart(cluster, alice):
     providers = cluster.providers
-    providers.held.clear()
     providers.released.clear()
-    providers.holds_next_call = True
-    task = alice.api("POST", "/tasks", CODE)["task_id"]
-    assert providers.held.wait(60)
 
     def metadata():
         return alice.api("GET", f"/tasks/{task}?consistency=strong")["execution_metadata"]
@@ -88,9 +94,20 @@ def test_a_step_that_ends_without_a_quorum_keeps_its_cost_through_a_restart(clus
     def ledger_cost():
         return sum(call["cost_usd"] for call in alice.calls() if call["task_id"] == task)
 
-    node = metadata()["node"]
-    with alone(cluster, node, signal.SIGTERM):
-        providers.released.set()
+    # The result must reach no log, so the step runs on a follower whose peers are dead.
+    node = leader = cluster.leader()
+    while node == leader:
+        providers.held.clear()
+        providers.holds_next_call = True
+        task = alice.api("POST", "/tasks", {**CODE, "parameters": {"code": f"eval({unique('text')})"}})["task_id"]
+        assert providers.held.wait(60)
+        node = metadata()["node"]
+    for process in [cluster.pid(each) for each in NODES if each != node]:
+        os.kill(process, signal.SIGKILL)
+    providers.released.set()
+    stop(cluster, node, signal.SIGTERM)
+    cluster.up()
     cluster.wait_for(task)
+    eventually(lambda: all(has_written_ledger(cluster, each) for each in NODES), "the ledger")
     eventually(lambda: metadata()["cost_usd"] == pytest.approx(ledger_cost()), "the cost of all calls")
     assert ledger_cost() > 0
