@@ -21,7 +21,11 @@ enum ClockSafety {
         // Wall times can be compared only as long as the log has no jump but outages.
         guard state.totalClockSetback == 0, clock.unsettledJump == 0 else { return }
         for task in tasks.compactMap({ state.task($0) }) where !task.status.isTerminal {
-            guard clock.wall < task.record.createdWall + deadlineMilliseconds * 1_000 else {
+            // The sum leaves out a setback from before version 13, so such a task's age is taken in cluster time.
+            let isBackdated = clock.lifetimeStart(of: task.record.createdWall) != task.record.createdWall
+            let start = isBackdated ? task.record.createdAt : task.record.createdWall
+            let now = isBackdated ? state.now.microseconds : clock.wall
+            guard now < start + deadlineMilliseconds * 1_000 else {
                 throw Violation("DeadlinePasses", "\(task.key.id) is unfinished after its deadline")
             }
         }
