@@ -48,7 +48,7 @@ struct RewriteTests {
         try await Database.with { database in
             let log = try LoggedState(machineVersion: ClusterState.rewritesSince)
             let state = log.state
-            let writer = DirectWriter(pool: database.pool, limitBytes: 1 << 20, tenant: "default") { state }
+            let writer = DirectWriter(pool: database.pool, limitBytes: 1 << 20, tenant: "default", state: { state })
             let files = FileStore(PostgresFiles(pool: database.pool, writer: writer) { ClusterIdentity(state) })
             var pieces: [[UInt8]] = [[1, 2, 3]]
             let file = try await files.write(.result, name: "task", tenant: "default", owner: "alice") {

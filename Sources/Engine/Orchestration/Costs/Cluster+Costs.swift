@@ -8,13 +8,20 @@ extension Cluster {
     private static let bookingRetryDelay = Duration.milliseconds(250)
 
     public func bookCost(_ report: UsageReported, tenant: String) async {
+        await bookCost(report, tenant: tenant, under: nil)
+    }
+
+    /// - Parameter opened: the booking under which this cost is pending already.
+    func bookCost(_ report: UsageReported, tenant: String, under opened: Booking?) async {
         let timer = Task { _ = try? await Task.sleep(for: Self.longestBookingWait) }
-        startBooking(report, tenant: tenant) { timer.cancel() }
+        startBooking(report, tenant: tenant, under: opened) { timer.cancel() }
         await timer.value
     }
 
-    func startBooking(_ report: UsageReported, tenant: String, completion: @escaping @Sendable () -> Void = {}) {
-        let booking = openBooking(report, tenant: tenant)
+    func startBooking(
+        _ report: UsageReported, tenant: String, under opened: Booking?, completion: @escaping @Sendable () -> Void = {}
+    ) {
+        let booking = opened ?? openBooking(report, tenant: tenant)
         Task {
             await commit(report, tenant: tenant, booking: booking)
             completion()

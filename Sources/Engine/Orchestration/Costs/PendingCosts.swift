@@ -4,7 +4,7 @@ import SwiftProtobuf
 import Synchronization
 import Threads
 
-/// The costs that this node has proposed and that have no outcome yet. Only those that stay pending go to disk, so a
+/// The costs that this node has incurred and that are not in the log. Only those that stay pending go to disk, so a
 /// healthy cluster writes nothing.
 final class PendingCosts: Sendable {
     /// A cost is saved by the second call of `saveOverdue` that finds it.
@@ -30,16 +30,16 @@ final class PendingCosts: Sendable {
     /// What earlier boots have left.
     let recovered: [PendingCost]
     private let state: Mutex<State>
-    private let file: PendingCostFile
+    private let file: PendingFile<PendingCostList>
     private let writer = BlockingThreads(name: "amas-costs", threads: 1, waiting: 65_536)
     private let logger: Logger
 
     /// Blocks on the disk.
     init(dataDirectory: String, boot: UInt64, logger: Logger) {
-        let file = PendingCostFile(directory: "\(dataDirectory)/costs")
+        let file = PendingFile<PendingCostList>(directory: "\(dataDirectory)/costs")
         var costs: [PendingCost] = []
         do {
-            costs = try file.read()
+            costs = try file.read().costs
         } catch {
             logger.error(
                 "cannot read the pending costs; their tasks will not include them",
@@ -105,7 +105,7 @@ final class PendingCosts: Sendable {
     private func save() {
         guard let costs = state.withLock({ $0.costsToSave }) else { return }
         do {
-            try file.write(costs)
+            try file.write(.with { $0.costs = costs })
             state.withLock { state in
                 state.saved = costs
                 state.hasFailed = false

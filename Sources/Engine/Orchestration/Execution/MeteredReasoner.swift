@@ -16,6 +16,7 @@ struct MeteredReasoner: Reasoner {
     var acceptsSourceText: Bool { reasoner.acceptsSourceText }
 
     func reason(_ request: ReasoningRequest) async -> ReasoningOutcome {
+        await run.bookCost(ofRunningStep: ordinal)
         var request = request
         if let deadline = run.answerDeadline {
             guard deadline > .now else { return ReasoningOutcome(answer: nil, attempts: []) }
@@ -40,7 +41,11 @@ struct MeteredReasoner: Reasoner {
         let outcome = await reasoner.reason(request)
         if let journal { journal.record(ModelCall(outcome, since: start), prompt: request.chat.messages) }
         run.expenses.add(outcome, of: ordinal)
-        if let reservation { await book(freeing: reservation) }
+        if let reservation {
+            await book(freeing: reservation)
+        } else {
+            run.holdCost(ofStep: ordinal)
+        }
         return outcome
     }
 

@@ -44,7 +44,9 @@ struct StepCheckpoints: CheckpointLog {
     private func commit(_ body: Command.OneOf_Body, _ subject: String) async throws(AgentError) {
         switch await run.commit(body) {
         case .committed: break
-        case .refused(let reason): throw .unavailable(reason: "\(subject) was rejected: \(reason)", mayPass: false)
+        case .refused(let reason):
+            await run.bookCost(ofRunningStep: ordinal)
+            throw .unavailable(reason: "\(subject) was rejected: \(reason)", mayPass: false)
         case .taken, .stopped: throw .cancelled
         }
     }

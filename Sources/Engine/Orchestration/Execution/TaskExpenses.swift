@@ -14,6 +14,8 @@ final class TaskExpenses: Sendable {
         /// Micro-dollars that a call under way may cost, by its step.
         var reserved: [UInt32: UInt64] = [:]
         var spent: [UInt32: StepUsage] = [:]
+        /// The bookings of costs that no command carries yet.
+        var bookings: [UInt32: Booking] = [:]
     }
 
     private let state = Mutex(State())
@@ -50,6 +52,10 @@ final class TaskExpenses: Sendable {
     }
 
     func spent(by step: UInt32) -> StepUsage? { state.withLock { $0.spent[step] } }
+
+    func hold(_ booking: Booking?, for step: UInt32) { state.withLock { $0.bookings[step] = booking } }
+
+    func takeBooking(of step: UInt32) -> Booking? { state.withLock { $0.bookings.removeValue(forKey: step) } }
 
     /// A checkpoint has taken this much to the log. The step keeps an entry, so that its result books only the rest.
     func subtract(_ booked: StepUsage, from step: UInt32) {

@@ -11,18 +11,38 @@ extension TaskRun {
         await cluster.pendingCosts.flush()
         for (ordinal, usage) in expenses.unbooked {
             guard let report = costReport(usage, ofStep: ordinal) else { continue }
+            let booking = expenses.takeBooking(of: ordinal)
             if isStopping() {
-                cluster.startBooking(report, tenant: key.tenant)
+                cluster.startBooking(report, tenant: key.tenant, under: booking)
             } else {
-                await cluster.bookCost(report, tenant: key.tenant)
+                await cluster.bookCost(report, tenant: key.tenant, under: booking)
             }
         }
+    }
+
+    /// Keeps the cost of a call pending from its end, because the command that will carry it may have to wait.
+    func holdCost(ofStep ordinal: UInt32) {
+        guard let report = unbookedCost(ofStep: ordinal) else { return }
+        expenses.hold(cluster.openBooking(report, tenant: key.tenant), for: ordinal)
+    }
+
+    /// For a step that continues although no checkpoint has carried its cost.
+    @inline(never)
+    func bookCost(ofRunningStep ordinal: UInt32) async {
+        guard var report = unbookedCost(ofStep: ordinal), cluster.state.machineVersion >= ClusterState.bookingsSince
+        else { return }
+        report.isCurrent = true
+        // The file may still have this cost under the booking of a rejected checkpoint.
+        await cluster.pendingCosts.flush()
+        await cluster.bookCost(report, tenant: key.tenant, under: expenses.takeBooking(of: ordinal))
+        expenses.subtract(report.usage, from: ordinal)
     }
 
     /// Keeps the command's cost pending, in case the node stops before the command has an outcome.
     @inline(never)
     func openBooking(for body: Command.OneOf_Body) -> Booking? {
-        costReport(for: body).flatMap { cluster.openBooking($0, tenant: key.tenant) }
+        guard let report = costReport(for: body) else { return nil }
+        return expenses.takeBooking(of: report.step) ?? cluster.openBooking(report, tenant: key.tenant)
     }
 
     /// The command may still take effect, so only the next boot can book its cost without doubling it.
@@ -30,6 +50,10 @@ extension TaskRun {
     func leaveCostToNextBoot(of body: Command.OneOf_Body) {
         guard let report = costReport(for: body) else { return }
         expenses.subtract(report.usage, from: report.step)
+    }
+
+    private func unbookedCost(ofStep ordinal: UInt32) -> UsageReported? {
+        expenses.spent(by: ordinal).flatMap { costReport($0, ofStep: ordinal) }
     }
 
     private func costReport(for body: Command.OneOf_Body) -> UsageReported? {

@@ -21,13 +21,17 @@ public struct WriteRepair: Sendable {
 
     private let cluster: Cluster
     private let writer: DirectWriter
+    private let saved: SavedWriteReports
     private let rewritten: CounterFamily
     private let lost: CounterFamily
     private let logger: Logger
 
-    public init(cluster: Cluster, writer: DirectWriter, registry: MetricsRegistry, logger: Logger) {
+    public init(
+        cluster: Cluster, writer: DirectWriter, saved: SavedWriteReports, registry: MetricsRegistry, logger: Logger
+    ) {
         self.cluster = cluster
         self.writer = writer
+        self.saved = saved
         self.logger = logger
         let kinds = WriteKind.allCases.map(\.rawValue)
         rewritten = registry.counters(
@@ -63,7 +67,10 @@ public struct WriteRepair: Sendable {
 
     /// Keeps this node's report in the replicated state current until it is cancelled, and then once more.
     public func publishReports() async {
-        while (try? await Task.sleep(for: Self.interval)) != nil { await publishReport() }
+        while (try? await Task.sleep(for: Self.interval)) != nil {
+            await publishReport()
+            await saved.publish(beside: writer)
+        }
         writer.closeReport()
         // These are tasks of their own, because this one is cancelled.
         let last = Task { await publishReport() }
@@ -79,11 +86,8 @@ public struct WriteRepair: Sendable {
     }
 
     private func publishReport() async {
-        var report = writer.report
-        let isStored = cluster.state.document(Cluster.defaultTenant, DocumentName.writeReport, report.writer) != nil
-        guard isStored || !report.isEmpty else { return }
-        report.node = cluster.identity.node.rawValue
-        report.boot = cluster.identity.boot.rawValue
+        let report = cluster.report(of: writer)
+        guard !report.isEmpty || writer.publishedReport != nil else { return }
         await publish(report)
     }
 

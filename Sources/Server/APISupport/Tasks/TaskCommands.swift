@@ -33,7 +33,7 @@ package struct TaskCommands: RequestHandler {
         let state = cluster.state
         guard let first = state.firstOutcome(of: idempotency, tenant: call.tenant) else {
             guard state.knows(idempotency, tenant: call.tenant) else { throw problem }
-            throw Problem(.idempotencyConflict, "send the same body as in the first request, or use a new key")
+            throw Problem(Rejection.idempotencyConflict)
         }
         metrics.idempotencyReplays.increment()
         return Accepted(key: first.task, revision: first.revision, isReplayed: true)

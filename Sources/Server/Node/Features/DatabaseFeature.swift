@@ -33,7 +33,8 @@ struct DatabaseFeature: NodeFeature {
         let directory = DirectoryProjector(catalog: node.agents.catalog, tables: stores.directory)
         let housekeeping = Housekeeping(cluster: node.cluster, maintenance: stores.maintenance, registry: node.registry)
         let repair = WriteRepair(
-            cluster: node.cluster, writer: stores.writer, registry: node.registry, logger: node.logger)
+            cluster: node.cluster, writer: stores.writer, saved: stores.savedReports, registry: node.registry,
+            logger: node.logger)
         duties = [directory.duty(on: node.cluster)] + housekeeping.duties + repair.duties
         // The last report follows the last writes of the journal and the ledger.
         services = [BackgroundService(from: .beforeListening, until: .leaveCluster, repair.publishReports)]

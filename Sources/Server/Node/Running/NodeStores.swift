@@ -17,6 +17,7 @@ struct NodeStores {
     let directory: DirectoryTables
     let maintenance: Maintenance
     let writer: DirectWriter
+    let savedReports: SavedWriteReports
 
     /// Nil for a node without PostgreSQL.
     init?(
@@ -46,9 +47,13 @@ struct NodeStores {
             help: "Times that PostgreSQL was missing tasks or audit records that cannot be rewritten.",
             sampledBy: { [projector] in Double(projector.losses) })
         pools = [reading, writing]
+        savedReports = SavedWriteReports(cluster: cluster)
         writer = DirectWriter(
             pool: reading, limitBytes: configuration[DatabaseSettings.self].rewriteBytes, tenant: Cluster.defaultTenant,
-            state: { cluster.state })
+            state: { cluster.state },
+            beforeWrite: { [savedReports] writer throws(StorageError) in
+                try await savedReports.saveIfUnexpected(writer)
+            })
         history = StoredHistory(pool: reading, writer: writer)
         audit = AuditQueries(pool: reading)
         integrations = IntegrationTables(pool: reading)

@@ -8,6 +8,8 @@ import Telemetry
 /// Each transaction adds the numbers of its items to `write_receipts`. An acknowledged number that is absent there was
 /// therefore lost, whether by a failover, a point-in-time recovery or an old dump.
 public final class DirectWriter: Sendable {
+    public typealias Preparation = @Sendable (DirectWriter) async throws(StorageError) -> Void
+
     struct Memory {
         var report: WriteReport
         var retained: RetainedWrites
@@ -22,13 +24,15 @@ public final class DirectWriter: Sendable {
     let tenant: String
     let memory: Mutex<Memory>
     private let clusterState: @Sendable () -> ClusterState?
+    private let beforeWrite: Preparation?
 
     /// - Parameters:
     ///   - tenant: the tenant under which the nodes store their reports.
     ///   - state: while it returns nil, writes get neither receipts nor copies.
+    ///   - beforeWrite: runs before each write that gets a receipt.
     public init(
         pool: PostgresPool, limitBytes: Int = 0, tenant: String = "",
-        state: @escaping @Sendable () -> ClusterState? = { nil }
+        state: @escaping @Sendable () -> ClusterState? = { nil }, beforeWrite: Preparation? = nil
     ) {
         let id = FileStore.randomName()
         self.id = id
@@ -36,9 +40,15 @@ public final class DirectWriter: Sendable {
         self.tenant = tenant
         memory = Mutex(Memory(report: WriteReport(writer: id), retained: RetainedWrites(limitBytes: limitBytes)))
         clusterState = state
+        self.beforeWrite = beforeWrite
     }
 
     public var report: WriteReport { memory.withLock { $0.report } }
+
+    /// This writer's report as the replicated state has it.
+    public var publishedReport: WriteReport? {
+        activeState?.document(tenant, DocumentName.writeReport, id).flatMap { WriteReport($0) }
+    }
 
     public var retainedBytes: Int { memory.withLock { $0.retained.bytes } }
 
@@ -54,6 +64,7 @@ public final class DirectWriter: Sendable {
             statements: write.statements, acceptsDuplicate: write.acceptsDuplicate, operation: operation,
             timeout: timeout)
         guard activeState != nil, write.items > 0 else { return try await transaction.run(in: pool, of: cluster) }
+        try await beforeWrite?(self)
         let numbers = reserveNumbers(for: write)
         transaction.receipt = [WriteReceipts.adding(numbers, to: WriteReceipts.Key(writer: id, kind: write.kind))]
         var results: [PostgresRows] = []

@@ -93,26 +93,17 @@ struct WriteReceipts: Sendable {
         ).isEmpty
     }
 
-    /// A value that changes with a promotion, a point-in-time recovery or a loaded dump.
+    /// A value that changes whenever the database may have gone back: with a loaded dump, another server or a restart.
+    /// A restored disk snapshot cannot be distinguished from a restart.
     func timeline() async throws(StorageError) -> String? {
-        let table = "to_regclass('projection')::oid"
         do throws(PostgresError) {
             return try await pool.query(
-                """
-                SELECT concat_ws('/', system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8), \(table))
-                FROM pg_control_system()
-                """, [], operation: "receipts", timeout: Self.timeout
+                "SELECT concat_ws('/', extract(epoch FROM pg_postmaster_start_time()), to_regclass('projection')::oid)",
+                [], operation: "receipts", timeout: Self.timeout
             )[0].decode(at: 0) as String
         } catch {
-            switch (error, StorageError(error)) {
-            case (.insufficientPrivilege, _), (_, .failed), (_, .notMigrated): break
-            case (_, let failure): throw failure
-            }
+            throw StorageError(error)
         }
-        // Where the server withholds these functions, each restart counts as a new timeline.
-        let found = try await rows(
-            "SELECT concat_ws('/', extract(epoch FROM pg_postmaster_start_time()), \(table))", [])
-        return try found.decoded { row throws(PostgresError) -> String in try row.decode(at: 0) }.first
     }
 
     func rows(_ sql: String, _ values: [PostgresValue]) async throws(StorageError) -> PostgresRows {

@@ -21,16 +21,33 @@ public struct WriteReport: Sendable, Equatable {
 
     public var isEmpty: Bool { histories.isEmpty && timeline == nil }
 
-    /// The command that stores it, or nil if the state has it already.
-    public func update(in state: ClusterState, tenant: String) -> DocumentsChanged? {
-        let body = Data(encoded)
-        guard state.document(tenant, DocumentName.writeReport, writer)?.record.body != body else { return nil }
+    /// Whether the writer may write more.
+    public var isOpen: Bool { timeline != nil }
+
+    public var change: DocumentChange {
         var change = DocumentChange()
         change.collection = DocumentName.writeReport
         change.id = writer
-        change.record.body = body
+        change.record.body = Data(encoded)
         change.lifetimeMilliseconds = Self.lifetimeMilliseconds
+        return change
+    }
+
+    /// The command that stores it, or nil if the state has it already.
+    public func update(in state: ClusterState, tenant: String) -> DocumentsChanged? {
+        let change = change
+        let stored = state.document(tenant, DocumentName.writeReport, writer)
+        guard stored?.record.body != change.record.body else { return nil }
         return .with { $0.changes = [change] }
+    }
+
+    /// The command that makes the leader check a stopped writer again, from the time at which it saved its report.
+    public static func reopening(_ saved: DocumentChange, in state: ClusterState, tenant: String) -> DocumentsChanged? {
+        guard var report = WriteReport(writer: saved.id, encoded: saved.record.body) else { return nil }
+        let stored = state.document(tenant, DocumentName.writeReport, saved.id).flatMap { WriteReport($0) }
+        // The leader adds the later writes from their receipts.
+        report.histories = stored?.histories ?? [:]
+        return report.update(in: state, tenant: tenant)
     }
 
     /// This is a stored format.
@@ -53,8 +70,12 @@ public struct WriteReport: Sendable, Equatable {
 
 extension WriteReport {
     init?(_ document: StoredDocument) {
-        guard let body = JSONValue.read([UInt8](document.record.body)) else { return nil }
-        self.init(writer: document.id)
+        self.init(writer: document.id, encoded: document.record.body)
+    }
+
+    private init?(writer: String, encoded: Data) {
+        guard let body = JSONValue.read([UInt8](encoded)) else { return nil }
+        self.init(writer: writer)
         node = body["node"]?.stringValue.flatMap { UInt64($0) } ?? 0
         boot = body["boot"]?.stringValue.flatMap { UInt64($0) } ?? 0
         timeline = body["timeline"]?.stringValue

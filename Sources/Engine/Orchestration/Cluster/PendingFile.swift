@@ -1,27 +1,24 @@
-import ClusterState
 import FoundationEssentials
 import SwiftProtobuf
 import WriteAheadLog
 
-/// The pending costs in the data directory. Both methods block on the disk.
-struct PendingCostFile: Sendable {
-    private static let name = "pending"
-    private static let temporaryName = "pending.new"
+/// What a node has yet to propose, kept in its data directory for its next boot. Both methods block on the disk.
+struct PendingFile<Content: SwiftProtobuf.Message>: Sendable {
+    private static var name: String { "pending" }
+    private static var temporaryName: String { "pending.new" }
 
     let directory: String
 
-    func read() throws -> [PendingCost] {
+    func read() throws -> Content {
         let path = "\(directory)/\(Self.name)"
-        guard FileManager.default.fileExists(atPath: path) else { return [] }
+        guard FileManager.default.fileExists(atPath: path) else { return Content() }
         let bytes = [UInt8](try Data(contentsOf: URL(filePath: path)))
-        return try PendingCostList(serializedBytes: bytes).costs
+        return try Content(serializedBytes: bytes)
     }
 
     /// Replaces the file atomically. It is durable on return.
-    func write(_ costs: [PendingCost]) throws {
-        var list = PendingCostList()
-        list.costs = costs
-        let bytes: [UInt8] = try list.serializedBytes()
+    func write(_ content: Content) throws {
+        let bytes: [UInt8] = try content.serializedBytes()
         let storage = try PosixLogStorage(folder: directory)
         if try storage.list().contains(Self.temporaryName) { try storage.remove(Self.temporaryName) }
         let file = try storage.create(Self.temporaryName)
