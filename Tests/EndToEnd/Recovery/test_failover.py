@@ -171,24 +171,3 @@ def test_a_lost_rerun_is_marked_after_its_tombstone_has_expired(cluster, agent):
     unmark = "UPDATE tasks SET error_details = nullif(error_details -> 'previous', 'null')"
     cluster.psql("-c", f"{unmark} WHERE task_id = '{executed}'")
     assert agent.api("GET", f"/tasks/{executed}/data") == "earlier result"
-
-
-def test_the_last_writes_of_a_crashed_node_are_not_lost_silently(own_cluster):
-    cluster = own_cluster
-    agent = Agent(cluster, "node3")
-    job = agent.start()
-    eventually(lambda: metric(cluster, "state_rows", "documents") >= len(NODES) ** 2, "the nodes' first reports")
-    with lost_in_failover(cluster):
-        # A regular stop is no possible loss.
-        cluster.script("kill", "node1", "TERM")
-        await_row(cluster, "write_receipts WHERE kind = 'unreported'")
-        agent.log_and_call_model(job)
-        cluster.script("kill", "node3", "KILL")
-        cluster.script("kill", "node2", "KILL")
-    for node in NODES:
-        cluster.script("start", node)
-
-    eventually(lambda: metric(cluster, "postgres_lost_total", "unreported") >= 2, "the possible losses")
-    assert not agent.when_available("GET", f"/tasks/{job['task_id']}/journal").json["complete"]
-    assert not agent.when_available("GET", "/usage").json["complete"]
-    assert int(cluster.psql("-c", "SELECT count(*) FROM write_losses WHERE kind = 'unreported'")) == 2

@@ -93,7 +93,8 @@ class MockProviders(ThreadingHTTPServer):
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.holds_next_call = False
+        self.calls_to_hold = 0
+        self.lock = threading.Lock()
         self.held = threading.Event()
         self.released = threading.Event()
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -113,8 +114,10 @@ class Handler(BaseHTTPRequestHandler):
         text = request["messages"][-1]["content"]
         if text == "fail" and request["model"] == "large-1":
             return self.send_error(500)
-        if text == "hold" or self.server.holds_next_call:
-            self.server.holds_next_call = False
+        with self.server.lock:
+            is_held = self.server.calls_to_hold > 0
+            self.server.calls_to_hold -= is_held
+        if text == "hold" or is_held:
             self.server.held.set()
             self.server.released.wait()
         field = "delta" if request.get("stream") else "message"

@@ -5,18 +5,10 @@ import os
 import re
 import signal
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 from callers import CODE, COST, catch_up
 from harness import NODES, eventually, unique
-
-
-def has_exited(process):
-    try:
-        return "zombie" in Path(f"/proc/{process}/status").read_text()
-    except OSError:
-        return True
 
 
 def has_written_ledger(cluster, node):
@@ -24,10 +16,9 @@ def has_written_ledger(cluster, node):
     return float(re.search(r"^amas_usage_buffered_calls (\S+)", text, re.M)[1]) == 0
 
 
-def stop(cluster, node, number):
-    process = cluster.pid(node)
-    os.kill(process, number)
-    eventually(lambda: has_exited(process), "the node's exit")
+def saved_costs(cluster, node, task):
+    files = (cluster.data / "nodes" / node).rglob("costs/pending")
+    return sum(file.read_bytes().count(task.encode()) for file in files)
 
 
 @contextlib.contextmanager
@@ -39,7 +30,7 @@ def alone(cluster, node, final_signal=None):
     try:
         yield
         if final_signal:
-            stop(cluster, node, final_signal)
+            cluster.stop(node, final_signal)
     finally:
         for process in others:
             os.kill(process, signal.SIGCONT)
@@ -50,7 +41,7 @@ def alone(cluster, node, final_signal=None):
         eventually(lambda url=url, path=path: cluster.send("GET", path, url=url).status == 200, "the quorum")
 
 
-@pytest.mark.parametrize("final_signal", [None, signal.SIGKILL, pytest.param(signal.SIGTERM, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("final_signal", [None, signal.SIGKILL, signal.SIGTERM])
 def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, alice, final_signal):
     name = unique("agent")
     alice.api("POST", "/agents", {"name": name, "queue": name})
@@ -83,8 +74,8 @@ def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, a
     assert cost() == 2 * COST
 
 
-@pytest.mark.slow
-def test_a_step_that_ends_without_a_quorum_keeps_its_cost_through_a_restart(cluster, alice):
+@pytest.mark.parametrize("final_signal", [signal.SIGTERM, signal.SIGKILL])
+def test_steps_that_end_without_a_quorum_keep_their_costs_through_a_restart(cluster, alice, final_signal):
     providers = cluster.providers
     providers.released.clear()
 
@@ -94,18 +85,22 @@ def test_a_step_that_ends_without_a_quorum_keeps_its_cost_through_a_restart(clus
     def ledger_cost():
         return sum(call["cost_usd"] for call in alice.calls() if call["task_id"] == task)
 
-    # The result must reach no log, so the step runs on a follower whose peers are dead.
+    # No result must reach a log, so the steps run on a follower whose peers are dead. One result waits for the other.
+    agents = ["code_analysis", "security_expert"]
     node = leader = cluster.leader()
     while node == leader:
-        providers.held.clear()
-        providers.holds_next_call = True
-        task = alice.api("POST", "/tasks", {**CODE, "parameters": {"code": f"eval({unique('text')})"}})["task_id"]
-        assert providers.held.wait(60)
+        providers.calls_to_hold = len(agents)
+        fields = {"agents": agents, "strategy": "parallel", "parameters": {"code": f"eval({unique('text')})"}}
+        task = alice.api("POST", "/tasks", {**CODE, **fields})["task_id"]
+        eventually(lambda: providers.calls_to_hold == 0, "the calls")
         node = metadata()["node"]
     for process in [cluster.pid(each) for each in NODES if each != node]:
         os.kill(process, signal.SIGKILL)
     providers.released.set()
-    stop(cluster, node, signal.SIGTERM)
+    if final_signal == signal.SIGKILL:
+        eventually(lambda: saved_costs(cluster, node, task) == len(agents), "the saved costs")
+        eventually(lambda: has_written_ledger(cluster, node), "the ledger")
+    cluster.stop(node, final_signal)
     cluster.up()
     cluster.wait_for(task)
     eventually(lambda: all(has_written_ledger(cluster, each) for each in NODES), "the ledger")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from .endpoint import PASSWORD, Endpoint
 from .failure import Failure
-from .processes import execute
+from .processes import execute, has_exited
 from .transport import request
 from .waiting import eventually
 
@@ -43,6 +43,11 @@ class Cluster(Endpoint):
 
     def pid(self, node: str) -> int:
         return int((self.data / "nodes" / node / "pid").read_text())
+
+    def stop(self, node: str, signal_number: int) -> None:
+        process = self.pid(node)
+        os.kill(process, signal_number)
+        eventually(lambda: has_exited(process), "the node's exit")
 
     def script(self, name: str, *arguments: str) -> str:
         return execute(PROJECT / "cluster" / name, *arguments, "--data", self.data, env=self.environment)

@@ -53,3 +53,10 @@ def running_server(
                 process.wait(60)
             finally:
                 process.kill()
+
+
+def has_exited(process: int) -> bool:
+    try:
+        return "zombie" in Path(f"/proc/{process}/status").read_text()
+    except OSError:
+        return True
