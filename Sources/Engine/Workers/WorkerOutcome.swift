@@ -34,6 +34,11 @@ package enum WorkerOutcome: Sendable {
             report = StepRunner.failed(message, after: 0)
             if job.record.lease.isOverBudget {
                 report.failure?.reasonCode = .budget
+                if job.task.spec.asksForBudget, job.task.status != .cancelling {
+                    // The log turns this into a request for a higher budget.
+                    report.outcome = .retry
+                    command.sparesAttempt = true
+                }
             } else if mayRetry, state.hasAttemptsLeft(job.record, job.task.spec) {
                 report.outcome = .retry
                 command.retryMilliseconds = delay ?? RetryDelay.milliseconds(after: job.record.failures)

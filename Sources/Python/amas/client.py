@@ -172,10 +172,19 @@ class Client:
         return self._control(task_id, "cancel", reason=reason)
 
     def approve(
-        self, task_id: str, *, request: str | None = None, step: str | None = None, reason: str | None = None
+        self,
+        task_id: str,
+        *,
+        request: str | None = None,
+        step: str | None = None,
+        reason: str | None = None,
+        budget_usd: float | None = None,
     ) -> Task:
-        """Pass the `request` that you have reviewed (see the task's progress), so that no later one is approved."""
-        return self._control(task_id, "approve", request=request, step=step, reason=reason)
+        """Pass the `request` that you have reviewed (see the task's progress), so that no later one is approved.
+
+        `budget_usd` replaces the amount of a request for a higher budget.
+        """
+        return self._control(task_id, "approve", request=request, step=step, reason=reason, budget_usd=budget_usd)
 
     def reject(
         self, task_id: str, *, request: str | None = None, step: str | None = None, reason: str | None = None
@@ -183,14 +192,22 @@ class Client:
         return self._control(task_id, "reject", request=request, step=step, reason=reason)
 
     def resume(
-        self, task_id: str, *, from_checkpoint: str | None = None, step: str | None = None, version: str | None = None
+        self,
+        task_id: str,
+        *,
+        from_checkpoint: str | None = None,
+        step: str | None = None,
+        version: str | None = None,
+        budget_usd: float | None = None,
     ) -> Task:
         """Continues a failed task or a dead letter from its checkpoints, with the same idempotency keys.
 
         `from_checkpoint` discards that checkpoint and the later ones. In a plan, `step` says whose it is.
-        With `version`, it continues on the workers of that version.
+        With `version`, it continues on the workers of that version. `budget_usd` is its new total budget.
         """
-        return self._control(task_id, "resume", step=step, version=version, **{"from": from_checkpoint})
+        return self._control(
+            task_id, "resume", step=step, version=version, budget_usd=budget_usd, **{"from": from_checkpoint}
+        )
 
     def move(
         self, task_id: str, version: str, *, step: str | None = None, force: bool = False, dry_run: bool = False
@@ -310,7 +327,7 @@ class Client:
         # The node may not be the one that accepted the task.
         return self._call("GET", f"{_path(task_id)}?consistency=strong", b"", {}, wait)
 
-    def _control(self, task_id: str, action: str, **fields: str | None) -> Task:
+    def _control(self, task_id: str, action: str, **fields: str | float | None) -> Task:
         body = encode({name: value for name, value in fields.items() if value is not None})
         return self._call("POST", f"{_path(task_id)}/{action}", body, {"Idempotency-Key": uuid.uuid4().hex}, 0)
 

@@ -24,7 +24,7 @@ extension RequestHandler {
             return try call.caller.team(
                 requested: field.map { $0.stringValue ?? "" }, current: current, in: cluster.state)
         } catch {
-            throw .invalid("team", error.reason)
+            throw error.isForbidden ? Problem(.forbidden, error.reason) : .invalid("team", error.reason)
         }
     }
 }

@@ -74,6 +74,7 @@ extension AccessControl {
         case .key(let key):
             var caller = principal(named: record.spec.owner, by: .apiKey(id: id), in: state, until: expiresAt)
             caller?.queues = key.queues
+            caller?.boundTeam = key.team.isEmpty ? nil : key.team
             // A scope that this build does not know allows nothing; without any, all of them would.
             if !key.scopes.isEmpty {
                 caller?.permissions.formIntersection(key.scopes.compactMap(Permission.init(rawValue:)))

@@ -115,7 +115,8 @@ class Handler(BaseHTTPRequestHandler):
         if text == "fail" and request["model"] == "large-1":
             return self.send_error(500)
         with self.server.lock:
-            is_held = self.server.calls_to_hold > 0
+            # A built-in agent objects to the first response, so its second call is its last.
+            is_held = self.server.calls_to_hold > 0 and "not the JSON object" in text
             self.server.calls_to_hold -= is_held
         if text == "hold" or is_held:
             self.server.held.set()

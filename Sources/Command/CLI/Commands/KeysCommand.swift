@@ -22,9 +22,10 @@ struct KeysCommand: ParsableCommand {
         func run() async throws {
             let body = try await options.client().list(owner.path, "api_keys")
             guard options.output == .table else { return TaskPrinting.printJSON(body) }
-            let names = ["key_id", "title", "scopes", "created_at", "expires_at", "last_used_at", "queues"]
+            let names = ["key_id", "title", "scopes", "created_at", "expires_at", "last_used_at", "queues", "team"]
             let rows = (body["api_keys"]?.arrayValue ?? []).map { key in names.map { TaskPrinting.plain(key[$0]) } }
-            Terminal.output(Terminal.table([["KEY", "TITLE", "SCOPES", "CREATED", "EXPIRES", "LAST USED", "QUEUES"]] + rows))
+            let head = ["KEY", "TITLE", "SCOPES", "CREATED", "EXPIRES", "LAST USED", "QUEUES", "TEAM"]
+            Terminal.output(Terminal.table([head] + rows))
         }
     }
 
@@ -40,6 +41,8 @@ struct KeysCommand: ParsableCommand {
         var scope: [String] = []
         @Option(name: .long, help: "Create a worker key for this queue, or * for all. Can be repeated.")
         var queue: [String] = []
+        @Option(name: .long, help: "Bind the key to one of your teams, which then pays for all its calls and tasks.")
+        var team: String?
         @Option(
             name: [.long, .customLong("days")],
             help: .duration("Time until the key expires (default: never). A plain number counts days."))
@@ -58,6 +61,7 @@ struct KeysCommand: ParsableCommand {
             var body: [String: JSONValue] = ["title": .string(title)]
             if !scope.isEmpty { body["scopes"] = .array(scope.map { .string($0) }) }
             if !queue.isEmpty { body["queues"] = .array(queue.map { .string($0) }) }
+            body["team"] = team.map(JSONValue.string)
             body["lifetime_seconds"] = lifetimeSeconds.map { .integer(Int64($0)) }
             let key = try await options.client().request(.post, KeysCommand.path, body: JSONValue(members: body)).body
             guard options.output == .table else { return TaskPrinting.printJSON(key) }

@@ -40,6 +40,8 @@ struct NewTask: ParsableArguments {
     var maxAttempts: Int?
     @Option(name: .customLong("budget-usd"), help: "Budget for model calls, in US dollars.")
     var budget: Double?
+    @Option(name: .long, help: "When the budget is spent: fail (default), or approval to ask for more.")
+    var onBudget: String?
     @Flag(name: .long, help: "Create the task without starting it; amas task execute starts it.")
     var hold = false
     @Option(name: .long, help: "Start the task at this RFC 3339 time.")
@@ -82,6 +84,7 @@ struct NewTask: ParsableArguments {
         members["deadline_seconds"] = deadline.map { .number($0.seconds) }
         members["max_attempts"] = maxAttempts.map { JSONValue.integer(Int64($0)) }
         members["budget_usd"] = budget.map(JSONValue.number)
+        members["on_budget"] = onBudget.map(JSONValue.string)
         members["run_at"] = runAt.map(JSONValue.string)
         members["callback_url"] = callbackUrl.map(JSONValue.string)
         members["callback_secret"] = callbackSecret.map(JSONValue.string)

@@ -22,6 +22,7 @@ extension TaskCommand {
         @Option(help: "The step of --from, if the plan has several.") var step: String?
         @Option(help: ArgumentHelp("Continue on the workers of this version.", valueName: "version"))
         var workerVersion: String?
+        @Option(help: "New total budget for model calls, in US dollars.") var budgetUsd: Double?
         @Flag(help: "Only dead letters.") var deadLetters = false
         @OptionGroup var failures: FailureOptions
         @Option(help: "Only selected tasks of this type.") var type: String?
@@ -97,6 +98,7 @@ extension TaskCommand {
 
         private func resume(_ id: String, _ client: ClusterClient) async throws(CommandFailure) {
             var body: [String: JSONValue] = [:]
+            if let budgetUsd { body["budget_usd"] = .number(budgetUsd) }
             if let from { body["from"] = .string(from) }
             if let step { body["step"] = .string(step) }
             if let workerVersion { body["version"] = .string(workerVersion) }

@@ -79,7 +79,9 @@ struct TaskCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Approve a step that is awaiting approval, so that it can start.")
         @OptionGroup var decision: Decision
-        func run() async throws { try await decision.send("approve") }
+        @Option(help: "For a request for a higher budget: the new total in US dollars (default: as requested).")
+        var budgetUsd: Double?
+        func run() async throws { try await decision.send("approve", budget: budgetUsd) }
     }
 
     struct Reject: AsyncParsableCommand {
@@ -114,10 +116,11 @@ struct TaskCommand: ParsableCommand {
             throw CommandFailure(code: .timeout, message: "no step has requested approval within \(options.timeout) s")
         }
 
-        func send(_ word: String) async throws {
+        func send(_ word: String, budget: Double? = nil) async throws {
             if wait { try await awaitRequest() }
             var body: [String: JSONValue] = [:]
             if let step { body["step"] = .string(step) }
+            if let budget { body["budget_usd"] = .number(budget) }
             if let request { body["request"] = .string(request) }
             if let reason { body["reason"] = .string(reason) }
             let answer = try await options.client().request(

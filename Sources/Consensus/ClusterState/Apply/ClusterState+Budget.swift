@@ -8,12 +8,14 @@ public struct RemainingBudget: Sendable {
     public var unreserved = UInt64.max
     /// The most distant of these tasks. Every cost that is booked against the budget changes it.
     public var owner: TaskKey
+    /// The one of these tasks that has the least left.
+    var tightest: TaskKey
 }
 
 /// Model calls that a task and its descendants make in parallel, through any nodes, share one budget (`design/state.md` 34).
 extension ClusterState {
     mutating func apply(_ command: BudgetReserved) -> Outcome {
-        guard case .valid(let key, var record, _) = claim(command.holder) else {
+        guard case .valid(let key, var record, let spec) = claim(command.holder) else {
             return .rejected(.fenced(current: Epoch(0)))
         }
         guard command.id != 0, let session = entry.session else { return .rejected(.invalid(field: "id")) }
@@ -22,6 +24,12 @@ extension ClusterState {
         if reservations.contains(where: { $0.id == command.id }) { return .done(count: 1) }
         guard let budget = remainingBudget(of: key), command.microUsd <= budget.left else {
             if let job { record.jobs[job].lease.isOverBudget = true }
+            if spec.asksForBudget, let job {
+                // The worker first lets its other calls finish, and the request follows its report.
+                record.jobs[job].lease.uncoveredMicroUsd = command.microUsd
+            } else if spec.asksForBudget {
+                _ = askForBudget(covering: command.microUsd, forStep: command.holder.step, key, &record, spec)
+            }
             putTask(record, at: key)
             return .done(count: 0)
         }
@@ -41,15 +49,29 @@ extension ClusterState {
         return .done(count: 1)
     }
 
-    /// Nil without a budget. A child has one whenever its parent does.
+    /// The smallest budget of the task and its ancestors; nil without any.
+    public func budget(of key: TaskKey) -> UInt64? {
+        guard let record = tables.tasks[key] else { return nil }
+        return ([key] + record.ancestors(of: key)).compactMap { task($0) }
+            .compactMap { ownBudget(of: $0.key, $0.record, $0.spec) }.min()
+    }
+
+    /// A child's copy of its parent's budget counts only once the parent has left the state, because that can change.
+    func ownBudget(of key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> UInt64? {
+        let followsParent =
+            spec.hasOwnBudgetMicroUsd && record.ancestors(of: key).prefix(1).contains { tables.tasks[$0] != nil }
+        let budget = followsParent ? spec.ownBudgetMicroUsd : spec.budgetMicroUsd
+        return budget > 0 ? budget : nil
+    }
+
+    /// Nil if neither the task nor an ancestor has a budget.
     public func remainingBudget(of key: TaskKey) -> RemainingBudget? {
-        guard let record = tables.tasks[key], spec(of: key).budgetMicroUsd > 0 else { return nil }
-        var remaining = RemainingBudget(owner: key)
+        guard let record = tables.tasks[key], budget(of: key) != nil else { return nil }
+        var remaining = RemainingBudget(owner: key, tightest: key)
         for task in ([key] + record.ancestors(of: key)).compactMap({ task($0) }) {
-            let budget = task.spec.budgetMicroUsd
-            guard budget > 0 else { break }
-            let left =
-                budget - min(budget, task.record.costMicroUsd.addingSaturated(task.record.descendantCostMicroUsd))
+            guard let budget = ownBudget(of: task.key, task.record, task.spec) else { continue }
+            let left = budget - min(budget, task.record.spentMicroUSD)
+            if left <= remaining.left { remaining.tightest = task.key }
             let callers = [task.record] + indexes.waits.reserving.tasks(under: task.key).compactMap { tables.tasks[$0] }
             let reserved = callers.reduce(UInt64(0)) { $0.addingSaturated(reservedBudget(of: $1)) }
             remaining.left = min(remaining.left, left)
@@ -68,6 +90,11 @@ extension ClusterState {
         let session = SessionKey(node: NodeID(reservation.nodeID), boot: BootID(reservation.bootID))
         return reservation.expiresAt > position.now.microseconds && tables.sessions[session] != nil
     }
+}
+
+extension TaskRecord {
+    /// What counts against the task's budget.
+    var spentMicroUSD: UInt64 { costMicroUsd.addingSaturated(descendantCostMicroUsd) }
 }
 
 extension BudgetReserved {

@@ -112,7 +112,7 @@ extension ClusterState {
         on approval: ApprovalRecord, by command: StepDecided, hasTimedOut: Bool, _ key: TaskKey,
         _ record: inout TaskRecord
     ) {
-        guard command.isApproved || approval.returnsRejection else { return }
+        guard command.isApproved || approval.returnsRejection, !approval.hasBudget else { return }
         let place = CheckpointKey(key, step: approval.step, isApproval: true, name: approval.request)
         guard var request = tables.checkpoints[place] else { return }
         if command.isApproved { request.approvedBy = command.decidedBy } else { request.rejectedBy = command.decidedBy }

@@ -22,8 +22,12 @@ extension ClusterState {
         spec.assignee = parent.assignee
         spec.lineage.ancestors = [place.task.id] + record.lineage.ancestors
         spec.lineage.attached = command.child.isDetached ? 0 : record.lineage.attached + 1
-        // This still bounds a child that is run again after its ancestors have left the state.
-        spec.budgetMicroUsd = [spec.budgetMicroUsd, parent.budgetMicroUsd].filter { $0 != 0 }.min() ?? 0
+        spec.asksForBudget = parent.asksForBudget
+        if let inherited = budget(of: place.task), spec.budgetMicroUsd == 0 || inherited < spec.budgetMicroUsd {
+            if machineVersion >= Self.budgetChangesSince { spec.ownBudgetMicroUsd = spec.budgetMicroUsd }
+            // This still bounds a child that is run again after its ancestors have left the state.
+            spec.budgetMicroUsd = inherited
+        }
         if let rejection = rejection(ofChild: child, spec, parent: record) { return .rejected(rejection) }
 
         var row = CheckpointRecord()
@@ -103,22 +107,32 @@ extension ClusterState {
 
     /// Returns true when all descendants have been examined.
     mutating func continueCancelling(descendantsOf ancestor: TaskKey, _ work: WorkRecord) -> Bool {
+        visitDescendants(of: ancestor, for: .cancelDescendants(ancestor), work) { state, key in
+            guard var record = state.tables.tasks[key], !record.status.isTerminal, record.status != .cancelling,
+                record.createdRevision <= work.throughRevision,
+                record.isAttached(to: ancestor, at: key)
+            else { return }
+            record.cancelledBy = state.tables.tasks[ancestor]?.cancelledBy ?? ""
+            record.cancelReason = "its ancestor \(ancestor.id) was cancelled"
+            state.cancel(&record, at: key)
+        }
+    }
+
+    /// Visits as many unfinished descendants as this entry may, and returns true after the last one.
+    mutating func visitDescendants(
+        of ancestor: TaskKey, for subject: WorkKey.Subject, _ work: WorkRecord,
+        _ visit: (inout ClusterState, TaskKey) -> Void
+    ) -> Bool {
         let start = TaskKey(bytes: ArraySlice(work.cursor))
         for key in indexes.waits.descendants.tasks(under: ancestor, startingAt: start) {
             guard entry.movesLeft > 0 else {
                 var rest = work
                 rest.cursor = Data(key.bytes)
-                addWork(.cancelDescendants(ancestor), rest)
+                addWork(subject, rest)
                 return false
             }
             entry.movesLeft -= 1
-            guard var record = tables.tasks[key], !record.status.isTerminal, record.status != .cancelling,
-                record.createdRevision <= work.throughRevision,
-                record.isAttached(to: ancestor, at: key)
-            else { continue }
-            record.cancelledBy = tables.tasks[ancestor]?.cancelledBy ?? ""
-            record.cancelReason = "its ancestor \(ancestor.id) was cancelled"
-            cancel(&record, at: key)
+            visit(&self, key)
         }
         return true
     }

@@ -113,7 +113,7 @@ extension ClusterState {
             let isSound =
                 !spec.owner.isEmpty && key.secretSha256.count == StateHash.byteCount
                 && key.title.utf8.count <= limits.nameBytes && key.scopes.count <= limits.scopesPerKey
-                && key.queues.count <= limits.queues
+                && key.queues.count <= limits.queues && (key.team.isEmpty || TeamName.isValid(key.team))
                 && (key.scopes + key.queues).allSatisfy { (1...limits.identifierBytes).contains($0.utf8.count) }
             return isSound ? nil : "spec.key"
         case .signingKey(let key):

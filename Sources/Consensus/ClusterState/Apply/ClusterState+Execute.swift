@@ -61,6 +61,10 @@ extension ClusterState {
         removeDeadLetter(key)
         touch(&record)
         startRun(&record, at: key, spec, dependencies)
+        if command.resumption.budgetMicroUsd > 0 {
+            let holder = budgetHolder(of: key, record, spec).key
+            setBudget(of: holder, to: command.resumption.budgetMicroUsd, by: command.requestedBy)
+        }
         remember(idempotency, key, currentRevision)
         return .task(key, currentRevision)
     }

@@ -156,6 +156,16 @@ extension ClusterState {
             emitStep(.agentFailed, key, record, spec, ordinal: place.step, .with { $0.failure = report.failure })
         }
         forgetErrors(named: command.forgotten, ofStep: place.step, key, &record)
+        if spec.asksForBudget, report.outcomeCode == .retry, report.failure.reasonCode == .budget {
+            let cost = record.jobs[job].lease.uncoveredMicroUsd
+            if record.status != .cancelling, askForBudget(covering: cost, forStep: place.step, key, &record, spec) {
+                endLease(ofJob: job, key, &record, spec, as: .attemptWaiting)
+                record.jobs.remove(at: job)
+                continuePlan(key, &record, spec)
+                putTask(record, at: key)
+                return .task(key, currentRevision)
+            }
+        }
         let end: NoteCode =
             report.outcomeCode == .completed
             ? .attemptCompleted : report.sparesAttempt ? .attemptReleased : .attemptFailed

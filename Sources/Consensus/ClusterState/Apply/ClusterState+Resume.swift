@@ -12,6 +12,8 @@ extension ClusterState {
         guard resumption.step < spec.steps.count else { return .unknownStep }
         guard resumption.from.utf8.count <= limits.checkpointNameBytes else { return .invalid(field: "from") }
         guard WorkerVersion.isValidOrEmpty(resumption.version) else { return .invalid(field: "version") }
+        guard resumption.budgetMicroUsd == 0 || resumption.budgetMicroUsd > budgetHolder(of: key, record, spec).spent
+        else { return .invalid(field: "budget_usd") }
         guard isLive, !record.hasRestore, !resumption.from.isEmpty else { return nil }
         return firstDiscarded(by: resumption, key, record) == nil ? .invalid(field: "from") : nil
     }

@@ -113,6 +113,10 @@ extension ClusterState {
     public static let rewritesSince: UInt32 = 13
     /// Versions of workers, deployments and dry replays. A started step keeps its agent's prompt and model.
     public static let workerVersionsSince: UInt32 = 13
+    /// A resume or an approval can change a task's budget, and children follow their parent's.
+    public static let budgetChangesSince: UInt32 = 13
+    /// An API key can be bound to a team.
+    public static let boundKeysSince: UInt32 = 13
 
     // MARK: Active features
 

@@ -90,10 +90,15 @@ extension ClusterState {
         guard command.request.isEmpty || Bytes.equal(command.request, record.approvals[place].requestID) else {
             return .rejected(.stale)
         }
+        let change = budgetChange(approving: record.approvals[place], with: command.budgetMicroUsd, tenant: key.tenant)
+        guard command.budgetMicroUsd == 0 || change != nil else { return .rejected(.invalid(field: "budget_usd")) }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
 
         decide(approvalAt: place, by: command, hasTimedOut: false, key, &record, spec)
         putTask(record, at: key)
+        if command.isApproved, let (holder, amount) = change {
+            setBudget(of: holder, to: amount, by: command.decidedBy)
+        }
         remember(idempotency, key, currentRevision)
         return .task(key, currentRevision)
     }

@@ -33,6 +33,7 @@ extension ClusterState {
         case .rewind: continueRewind(record)
         case .review: continueReview(record)
         case .cancelDescendants(let task): continueCancelling(descendantsOf: task, record)
+        case .fundDescendants(let task): continueFunding(descendantsOf: task, record)
         }
     }
 

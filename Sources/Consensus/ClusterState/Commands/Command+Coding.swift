@@ -31,6 +31,8 @@ extension Command {
         switch body {
         case .queueDeployed, .taskMoved, .replayRequested, .replayReported: ClusterState.workerVersionsSince
         case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
+        case _ where body?.changesBudget == true: ClusterState.budgetChangesSince
+        case .credentialPut(let command) where !command.spec.key.team.isEmpty: ClusterState.boundKeysSince
         case .heldTasksDecided(let command) where command.acceptsCallbacks: ClusterState.assigneesSince
         case .executeTask(let command) where command.archive.spec.isReassigned: ClusterState.assigneesSince
         case .modelResponseSaved, .modelResponseTaken: ClusterState.modelReplaySince
@@ -192,6 +194,17 @@ extension Command.OneOf_Body {
 }
 
 extension Command.OneOf_Body {
+    fileprivate var changesBudget: Bool {
+        switch self {
+        case .submitTask(let command): command.spec.asksForBudget
+        case .stepDecided(let command): command.budgetMicroUsd > 0
+        case .executeTask(let command):
+            command.resumption.budgetMicroUsd > 0 || command.archive.spec.asksForBudget
+                || command.archive.spec.hasOwnBudgetMicroUsd
+        default: false
+        }
+    }
+
     /// Whether a command of an older version carries a field of `ClusterState.workerVersionsSince`.
     fileprivate var hasVersionFields: Bool {
         switch self {

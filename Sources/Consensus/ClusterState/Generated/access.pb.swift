@@ -204,6 +204,9 @@ public nonisolated struct KeyCredential: Sendable {
   /// The worker queues that it may serve; `*` for all (since 11).
   public var queues: [String] = []
 
+  /// The only team for which it may call models and create objects; empty for any (since 13).
+  public var team: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -510,7 +513,7 @@ nonisolated extension LoginCredential: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".KeyCredential"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{3}secret_sha256\0\u{1}scopes\0\u{3}used_wall\0\u{1}queues\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{3}secret_sha256\0\u{1}scopes\0\u{3}used_wall\0\u{1}queues\0\u{1}team\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -523,6 +526,7 @@ nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.scopes) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.usedWall) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.queues) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.team) }()
       default: break
       }
     }
@@ -544,6 +548,9 @@ nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.queues.isEmpty {
       try visitor.visitRepeatedStringField(value: self.queues, fieldNumber: 5)
     }
+    if !self.team.isEmpty {
+      try visitor.visitSingularStringField(value: self.team, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -553,6 +560,7 @@ nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.scopes != rhs.scopes {return false}
     if lhs.usedWall != rhs.usedWall {return false}
     if lhs.queues != rhs.queues {return false}
+    if lhs.team != rhs.team {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1965,6 +1965,9 @@ public nonisolated struct StepDecided: Sendable {
   /// The ID of the request that the user saw; refused as stale if another one is awaited. Empty for any (since 11).
   public var request: String = String()
 
+  /// Replaces the amount of a request for a higher budget (since 13).
+  public var budgetMicroUsd: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -5605,7 +5608,7 @@ nonisolated extension TaskParked: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepDecided"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}step_id\0\u{3}is_approved\0\u{3}decided_by\0\u{1}reason\0\u{1}idempotency\0\u{1}request\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}step_id\0\u{3}is_approved\0\u{3}decided_by\0\u{1}reason\0\u{1}idempotency\0\u{1}request\0\u{3}budget_micro_usd\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5620,6 +5623,7 @@ nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.request) }()
+      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.budgetMicroUsd) }()
       default: break
       }
     }
@@ -5651,6 +5655,9 @@ nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.request.isEmpty {
       try visitor.visitSingularStringField(value: self.request, fieldNumber: 7)
     }
+    if self.budgetMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.budgetMicroUsd, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5662,6 +5669,7 @@ nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.reason != rhs.reason {return false}
     if lhs._idempotency != rhs._idempotency {return false}
     if lhs.request != rhs.request {return false}
+    if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

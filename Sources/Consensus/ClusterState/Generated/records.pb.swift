@@ -359,6 +359,9 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
   /// Cancels the descendants of a task that were created up to `through_revision`, from `cursor` on (since 12).
   case cancelDescendants // = 6
+
+  /// Approves the descendants' requests that a task's new budget covers, from `cursor` on (since 13).
+  case fundDescendants // = 7
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -374,6 +377,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 4: self = .rewind
     case 5: self = .review
     case 6: self = .cancelDescendants
+    case 7: self = .fundDescendants
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -387,6 +391,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .rewind: return 4
     case .review: return 5
     case .cancelDescendants: return 6
+    case .fundDescendants: return 7
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -400,6 +405,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .rewind,
     .review,
     .cancelDescendants,
+    .fundDescendants,
   ]
 
 }
@@ -1258,11 +1264,40 @@ public nonisolated struct ApprovalRecord: Sendable {
   /// Clears the value of `countdown`. Subsequent reads from it will return its default value.
   public mutating func clearCountdown() {self._countdown = nil}
 
+  public var budget: BudgetRequest {
+    get {_budget ?? BudgetRequest()}
+    set {_budget = newValue}
+  }
+  /// Returns true if `budget` has been explicitly set.
+  public var hasBudget: Bool {self._budget != nil}
+  /// Clears the value of `budget`. Subsequent reads from it will return its default value.
+  public mutating func clearBudget() {self._budget = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _countdown: Countdown? = nil
+  fileprivate var _budget: BudgetRequest? = nil
+}
+
+/// A request for a higher budget (since 13).
+public nonisolated struct BudgetRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The task whose budget is spent: the one that asks, or an ancestor.
+  public var taskID: String = String()
+
+  public var microUsd: UInt64 = 0
+
+  /// The estimate of the call that waits.
+  public var uncoveredMicroUsd: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// Table 22, by (tenant, task id): a task that failed for a reason which somebody should look at (since 6).
@@ -1810,6 +1845,9 @@ public nonisolated struct WorkRecord: Sendable {
   /// Rewind: the revision of the last deletion that is in the outbox again (since 10).
   public var deletionCursor: UInt64 = 0
 
+  /// Fund descendants: who has changed the budget.
+  public var user: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2211,7 +2249,7 @@ nonisolated extension EventKindCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension WorkKindCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WORK_KIND_CODE_UNSPECIFIED\0\u{1}WORK_KIND_CODE_RELEASE\0\u{1}WORK_KIND_CODE_SETTLE\0\u{1}WORK_KIND_CODE_FORGET\0\u{1}WORK_KIND_CODE_REWIND\0\u{1}WORK_KIND_CODE_REVIEW\0\u{1}WORK_KIND_CODE_CANCEL_DESCENDANTS\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WORK_KIND_CODE_UNSPECIFIED\0\u{1}WORK_KIND_CODE_RELEASE\0\u{1}WORK_KIND_CODE_SETTLE\0\u{1}WORK_KIND_CODE_FORGET\0\u{1}WORK_KIND_CODE_REWIND\0\u{1}WORK_KIND_CODE_REVIEW\0\u{1}WORK_KIND_CODE_CANCEL_DESCENDANTS\0\u{1}WORK_KIND_CODE_FUND_DESCENDANTS\0")
 }
 
 nonisolated extension BreakerStateCode: SwiftProtobuf._ProtoNameProviding {
@@ -3439,7 +3477,7 @@ nonisolated extension EffectRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0\u{2}\u{4}countdown\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0\u{2}\u{4}countdown\0\u{1}budget\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3459,6 +3497,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 10: try { try decoder.decodeSingularUInt64Field(value: &self.dueWall) }()
       case 11: try { try decoder.decodeSingularBoolField(value: &self.returnsRejection) }()
       case 15: try { try decoder.decodeSingularMessageField(value: &self._countdown) }()
+      case 16: try { try decoder.decodeSingularMessageField(value: &self._budget) }()
       default: break
       }
     }
@@ -3505,6 +3544,9 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try { if let v = self._countdown {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     } }()
+    try { if let v = self._budget {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3521,6 +3563,47 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.dueWall != rhs.dueWall {return false}
     if lhs.returnsRejection != rhs.returnsRejection {return false}
     if lhs._countdown != rhs._countdown {return false}
+    if lhs._budget != rhs._budget {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension BudgetRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BudgetRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}micro_usd\0\u{3}uncovered_micro_usd\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.microUsd) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.uncoveredMicroUsd) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
+    }
+    if self.microUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.microUsd, fieldNumber: 2)
+    }
+    if self.uncoveredMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.uncoveredMicroUsd, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: BudgetRequest, rhs: BudgetRequest) -> Bool {
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.microUsd != rhs.microUsd {return false}
+    if lhs.uncoveredMicroUsd != rhs.uncoveredMicroUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4454,7 +4537,7 @@ nonisolated extension PriorityRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WorkRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{3}node_died\0\u{3}through_revision\0\u{1}cursor\0\u{3}spared_node_id\0\u{3}last_seen_index\0\u{3}deletion_cursor\0\u{3}applied_index\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{3}node_died\0\u{3}through_revision\0\u{1}cursor\0\u{3}spared_node_id\0\u{3}last_seen_index\0\u{3}deletion_cursor\0\u{3}applied_index\0\u{1}user\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4470,6 +4553,7 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.lastSeenIndex) }()
       case 7: try { try decoder.decodeSingularFixed64Field(value: &self.deletionCursor) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.appliedIndex) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.user) }()
       default: break
       }
     }
@@ -4500,6 +4584,9 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.appliedIndex != 0 {
       try visitor.visitSingularUInt64Field(value: self.appliedIndex, fieldNumber: 8)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4512,6 +4599,7 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.throughRevision != rhs.throughRevision {return false}
     if lhs.cursor != rhs.cursor {return false}
     if lhs.deletionCursor != rhs.deletionCursor {return false}
+    if lhs.user != rhs.user {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -468,6 +468,22 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._assignee = newValue}
   }
 
+  /// A step whose model call the budget does not cover waits for an approval (since 13).
+  public var asksForBudget: Bool {
+    get {_storage._asksForBudget}
+    set {_uniqueStorage()._asksForBudget = newValue}
+  }
+
+  /// Present if `budget_micro_usd` is a copy of the parent's: what the child was given itself, or 0 (since 13).
+  public var ownBudgetMicroUsd: UInt64 {
+    get {_storage._ownBudgetMicroUsd ?? 0}
+    set {_uniqueStorage()._ownBudgetMicroUsd = newValue}
+  }
+  /// Returns true if `ownBudgetMicroUsd` has been explicitly set.
+  public var hasOwnBudgetMicroUsd: Bool {_storage._ownBudgetMicroUsd != nil}
+  /// Clears the value of `ownBudgetMicroUsd`. Subsequent reads from it will return its default value.
+  public mutating func clearOwnBudgetMicroUsd() {_uniqueStorage()._ownBudgetMicroUsd = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -664,7 +680,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -697,6 +713,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _separatesConcurrency: Bool = false
     var _lineage: Lineage? = nil
     var _assignee: String = String()
+    var _asksForBudget: Bool = false
+    var _ownBudgetMicroUsd: UInt64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -737,6 +755,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _separatesConcurrency = source._separatesConcurrency
       _lineage = source._lineage
       _assignee = source._assignee
+      _asksForBudget = source._asksForBudget
+      _ownBudgetMicroUsd = source._ownBudgetMicroUsd
     }
   }
 
@@ -785,6 +805,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 28: try { try decoder.decodeSingularBoolField(value: &_storage._separatesConcurrency) }()
         case 29: try { try decoder.decodeSingularMessageField(value: &_storage._lineage) }()
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._assignee) }()
+        case 38: try { try decoder.decodeSingularBoolField(value: &_storage._asksForBudget) }()
+        case 39: try { try decoder.decodeSingularUInt64Field(value: &_storage._ownBudgetMicroUsd) }()
         default: break
         }
       }
@@ -887,6 +909,12 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if !_storage._assignee.isEmpty {
         try visitor.visitSingularStringField(value: _storage._assignee, fieldNumber: 30)
       }
+      if _storage._asksForBudget != false {
+        try visitor.visitSingularBoolField(value: _storage._asksForBudget, fieldNumber: 38)
+      }
+      try { if let v = _storage._ownBudgetMicroUsd {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 39)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -926,6 +954,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._separatesConcurrency != rhs_storage._separatesConcurrency {return false}
         if _storage._lineage != rhs_storage._lineage {return false}
         if _storage._assignee != rhs_storage._assignee {return false}
+        if _storage._asksForBudget != rhs_storage._asksForBudget {return false}
+        if _storage._ownBudgetMicroUsd != rhs_storage._ownBudgetMicroUsd {return false}
         return true
       }
       if !storagesAreEqual {return false}

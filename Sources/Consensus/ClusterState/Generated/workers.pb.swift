@@ -410,6 +410,9 @@ public nonisolated struct Lease: Sendable {
   /// A model call has got the stored response of another branch.
   public var movedModelCalls: Bool = false
 
+  /// The estimate of the call that set `is_over_budget`, if the task asks for a higher budget (since 13).
+  public var uncoveredMicroUsd: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1042,6 +1045,9 @@ public nonisolated struct Resumption: Sendable {
   /// Pins the steps that continue; empty to leave them as they are (since 13).
   public var version: String = String()
 
+  /// The new budget; 0 keeps the current one (since 13).
+  public var budgetMicroUsd: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1302,7 +1308,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lease"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}P\u{1}moved_model_calls\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}\u{8}uncovered_micro_usd\0\u{4}H\u{1}moved_model_calls\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1320,6 +1326,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
       case 8: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
+      case 18: try { try decoder.decodeSingularUInt64Field(value: &self.uncoveredMicroUsd) }()
       case 90: try { try decoder.decodeSingularBoolField(value: &self.movedModelCalls) }()
       default: break
       }
@@ -1361,6 +1368,9 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if self.supportsDryReplay != false {
       try visitor.visitSingularBoolField(value: self.supportsDryReplay, fieldNumber: 10)
     }
+    if self.uncoveredMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.uncoveredMicroUsd, fieldNumber: 18)
+    }
     if self.movedModelCalls != false {
       try visitor.visitSingularBoolField(value: self.movedModelCalls, fieldNumber: 90)
     }
@@ -1379,6 +1389,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if lhs.version != rhs.version {return false}
     if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
     if lhs.movedModelCalls != rhs.movedModelCalls {return false}
+    if lhs.uncoveredMicroUsd != rhs.uncoveredMicroUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2408,7 +2419,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Resumption"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0\u{1}version\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0\u{1}version\0\u{3}budget_micro_usd\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2419,6 +2430,7 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 1: try { try decoder.decodeSingularStringField(value: &self.from) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.version) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.budgetMicroUsd) }()
       default: break
       }
     }
@@ -2434,6 +2446,9 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.version.isEmpty {
       try visitor.visitSingularStringField(value: self.version, fieldNumber: 3)
     }
+    if self.budgetMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.budgetMicroUsd, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2441,6 +2456,7 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.from != rhs.from {return false}
     if lhs.step != rhs.step {return false}
     if lhs.version != rhs.version {return false}
+    if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -209,6 +209,7 @@ struct WorkKey: TableKey {
         case rewind
         case review
         case cancelDescendants(TaskKey)
+        case fundDescendants(TaskKey)
     }
 
     let subject: Subject
@@ -219,7 +220,7 @@ struct WorkKey: TableKey {
         var bytes: [UInt8] = [UInt8(truncatingIfNeeded: Self.code(of: subject).rawValue)]
         switch subject {
         case .release(let session), .forget(let session): session.append(to: &bytes)
-        case .settle(let task), .cancelDescendants(let task): task.append(to: &bytes)
+        case .settle(let task), .cancelDescendants(let task), .fundDescendants(let task): task.append(to: &bytes)
         case .rewind, .review: break
         }
         self.bytes = bytes
@@ -247,6 +248,9 @@ struct WorkKey: TableKey {
         case .cancelDescendants:
             guard let task = TaskKey(bytes: rest) else { return nil }
             self.init(.cancelDescendants(task))
+        case .fundDescendants:
+            guard let task = TaskKey(bytes: rest) else { return nil }
+            self.init(.fundDescendants(task))
         case .unspecified, .UNRECOGNIZED:
             return nil
         }
@@ -261,6 +265,7 @@ struct WorkKey: TableKey {
         case .release: .release
         case .settle: .settle
         case .cancelDescendants: .cancelDescendants
+        case .fundDescendants: .fundDescendants
         case .forget: .forget
         case .rewind: .rewind
         case .review: .review

@@ -192,7 +192,7 @@ function Forecast(): ReactElement {
                 {stat("New tasks", data.arrivals)}
                 {stat("Busy slots at peak", data.slots, (value) => value.toFixed(1))}
                 {stat("Tokens", data.tokens)}
-                {stat("Model cost", data.cost_usd, dollars)}
+                {stat("Model cost of tasks", data.cost_usd, dollars)}
               </Stats>
               <p className="muted small">
                 From {data.history_hours.toFixed(1)} hours of history,{" "}

@@ -100,6 +100,7 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     deadline_seconds: number("deadline_seconds"),
     max_attempts: number("max_attempts"),
     budget_usd: number("budget_usd"),
+    on_budget: draft.on_budget && draft.budget_usd ? "approval" : undefined,
     team: draft.team?.trim() || undefined,
     concurrency_key: concurrencyKey,
     concurrency_limit: concurrencyKey ? number("concurrency_limit") : undefined,
@@ -326,6 +327,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
                 <input {...bind("budget_usd")} type="number" min={0} step="any" />,
               )}
             </div>
+            {draft.budget_usd && checkbox("on_budget", "Ask for an approval when the budget is spent")}
             {checkbox("approval", "Require an approval before the agent runs")}
             {checkbox("hold", "Hold the task until a user starts it")}
           </div>

@@ -43,6 +43,7 @@ export function amasCommand(task: NewTask, url: string, isUntyped = false): stri
     ["deadline", task.deadline_seconds],
     ["max-attempts", task.max_attempts],
     ["budget-usd", task.budget_usd],
+    ["on-budget", task.on_budget],
     ["team", task.team ?? undefined],
     ["concurrency-key", task.concurrency_key],
     ["concurrency-limit", task.concurrency_limit],

@@ -98,7 +98,7 @@ extension Caller {
                 current: old.map { $0["team"]?.stringValue ?? "" }, in: state)
             return definition.merging(["team": team.isEmpty ? .null : .string(team)])
         } catch {
-            throw .invalid("team", error.reason)
+            throw error.isForbidden ? .forbidden(error.reason) : .invalid("team", error.reason)
         }
     }
 }

@@ -24,13 +24,18 @@ struct MeteredReasoner: Reasoner {
         }
         var reservation: UInt64?
         if isBudgetShared {
-            guard let reserved = await reserve(for: request) else {
+            let asksForBudget = run.cluster.state.task(run.key)?.spec.asksForBudget == true
+            request.cutsAtMaximumCost = !asksForBudget
+            do throws(BudgetReserver.Failure) {
+                let reserved = try await reserve(for: request)
+                reservation = reserved.id
+                request.maximumCostMicroUSD = Int64(clamping: reserved.limit)
+            } catch {
                 var outcome = ReasoningOutcome(answer: nil, attempts: [])
                 outcome.refusal = "the rest of budget_usd does not cover the model call"
+                if case .exhausted = error { outcome.awaitsBudget = asksForBudget }
                 return outcome
             }
-            reservation = reserved.id
-            request.maximumCostMicroUSD = Int64(clamping: reserved.limit)
         } else if let budget = run.cluster.state.task(run.key)?.spec.budgetMicroUsd, budget > 0 {
             guard let share = await share(of: budget, until: request.deadline) else {
                 return ReasoningOutcome(answer: nil, attempts: [])
@@ -50,20 +55,23 @@ struct MeteredReasoner: Reasoner {
     }
 
     /// Whether calls through other nodes may spend the task's budget too: those of its relatives or of its workers.
+    /// A task that asks for more also reserves in the log, which makes the request.
     private var isBudgetShared: Bool {
         let state = run.cluster.state
-        guard state.supportsReservations, let spec = state.task(run.key)?.spec, spec.budgetMicroUsd > 0 else {
+        guard state.supportsReservations, let spec = state.task(run.key)?.spec, state.budget(of: run.key) != nil else {
             return false
         }
-        return spec.hasLineage || spec.hasWorkerSteps
+        return spec.hasLineage || spec.hasWorkerSteps || spec.asksForBudget
     }
 
-    private func reserve(for request: ReasoningRequest) async -> (id: UInt64, limit: UInt64)? {
+    private func reserve(for request: ReasoningRequest) async throws(BudgetReserver.Failure) -> (
+        id: UInt64, limit: UInt64
+    ) {
         let reserver = BudgetReserver(cluster: run.cluster, key: run.key, holder: run.holder(ofStep: ordinal))
         let costs = (reasoner as? ProviderReasoner)?.estimatedCosts(of: request) ?? []
         let timeout = min(
             request.deadline.map { $0 - .now } ?? ProviderReasoner.longestWait, ProviderReasoner.longestWait)
-        return try? await reserver.reserve(oneOf: costs, for: timeout)
+        return try await reserver.reserve(oneOf: costs, for: timeout)
     }
 
     private func book(freeing reservation: UInt64) async {

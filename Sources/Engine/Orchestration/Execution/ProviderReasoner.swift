@@ -49,7 +49,7 @@ public struct ProviderReasoner: Reasoner {
         options.bill = bill
         if request.hasSourceText { options.providers = router.providersOfOpaqueContent(options) }
         options.maximumCost = request.maximumCostMicroUSD.map { MicroUSD($0) }
-        options.hardCostLimit = options.maximumCost
+        if request.cutsAtMaximumCost { options.hardCostLimit = options.maximumCost }
         options.showDraft = request.showDraft
         if let deadline = request.deadline { options.budget = min(deadline - .now, options.budget) }
         do throws(RoutingError) {

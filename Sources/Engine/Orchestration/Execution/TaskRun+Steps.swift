@@ -21,7 +21,7 @@ extension TaskRun {
         let read = await cluster.state.reading { state in
             Result { () throws(PayloadError) in try state.inlined(view.spec) }
         }
-        let spec: TaskSpec
+        var spec: TaskSpec
         switch read {
         case .success(let whole): spec = whole
         case .failure(let error):
@@ -29,6 +29,8 @@ extension TaskRun {
             guard isOurs else { return .cancelled }
             return .reported(StepRunner.failed("the parameters cannot be read: \(error)", after: 0))
         }
+        // The agent shortens its work to fit this, unless it can ask for more.
+        spec.budgetMicroUsd = spec.asksForBudget ? .max : cluster.state.budget(of: key) ?? 0
         let surroundings: StepRunner.Surroundings
         do {
             var earlier: [EarlierResult] = []

@@ -11,7 +11,9 @@ extension ClusterState {
         step: Attribution.Step? = nil
     ) -> Attribution? {
         var team = requestedTeam ?? (teams.count == 1 ? teams[0] : nil)
-        if !teams.contains(where: { $0 == team }) {
+        if let keyID, let bound = credential(tenant: tenant, id: keyID)?.record.spec.key.team, !bound.isEmpty {
+            team = bound
+        } else if !teams.contains(where: { $0 == team }) {
             // Naming no team, or another team, does not avoid the limits of one's own.
             team = teams.first { quota(of: .team($0), tenant: tenant) != nil } ?? team
         }

@@ -55,7 +55,8 @@ package struct TaskMeter: Sendable {
         }
         guard left > 0 else { throw .budgetExhausted }
         let most = MicroUSD(Int64(clamping: left))
-        options.hardCostLimit = most
+        // A response that is cut would be stored, although the budget is about to be raised.
+        if !task.spec.asksForBudget { options.hardCostLimit = most }
         guard options.maximumCost.map({ most < $0 }) ?? true else { return }
         options.maximumCost = most
         limitsCall = true

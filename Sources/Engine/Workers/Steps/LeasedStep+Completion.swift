@@ -55,7 +55,7 @@ extension LeasedStep {
             if job.record.lease.isProtocolTwo { command.forgotten = forgotten }
         }
         try await propose(.jobReported(command))
-        if command.report.sparesAttempt { return .released }
+        if command.report.sparesAttempt { return command.report.failure.reasonCode == .budget ? .approval : .released }
         return command.report.outcomeCode == .retry ? .retry : .failed
     }
 

@@ -4,7 +4,7 @@ import Telemetry
 
 extension FigureSeries {
     package func write(to json: inout JSONWriter, statuses: [String]) {
-        json.field("totals", object: { totals.write(to: &$0, statuses: statuses) })
+        json.field("totals", object: { totals.writeTotals(to: &$0, statuses: statuses) })
         json.name("buckets")
         json.array(of: stretches) { json, stretch in
             json.object { json in
@@ -16,7 +16,16 @@ extension FigureSeries {
 }
 
 extension RunFigures {
-    package func write(to json: inout JSONWriter, statuses: [String]) {
+    package static let costNote =
+        "Only the model calls of the tasks or step attempts that are counted here. It leaves out direct calls to /v1, "
+        + "probes and deleted tasks; GET /api/v1/usage has all spending."
+
+    package func writeTotals(to json: inout JSONWriter, statuses: [String]) {
+        write(to: &json, statuses: statuses)
+        json.field("cost_note", Self.costNote)
+    }
+
+    fileprivate func write(to json: inout JSONWriter, statuses: [String]) {
         json.field("count", total)
         json.field(
             "statuses",

@@ -29,6 +29,9 @@ extension TaskDraft {
         case "deadline_seconds": deadline(value)
         case "max_attempts": attempts(value)
         case "budget_usd": budget(value)
+        case "on_budget":
+            spec.asksForBudget = value.stringValue == "approval"
+            if !spec.asksForBudget, value.stringValue != "fail" { refuse(field, "must be fail or approval") }
         case "concurrency_key":
             spec.concurrencyKey = identifier(field, value, limit: Limits.version1.concurrencyKeyBytes)
         case "concurrency_limit": spec.concurrencyLimit = UInt32(integer(field, value, 1...limits.concurrency) ?? 0)

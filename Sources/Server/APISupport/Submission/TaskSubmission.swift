@@ -105,6 +105,7 @@ package final class TaskSubmission: RequestHandler {
         spec.separatesConcurrency = !spec.concurrencyKey.isEmpty && cluster.state.settings.separatesTeams
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "concurrency_key") }
+        if spec.asksForBudget { try cluster.state.require(version: ClusterState.budgetChangesSince, for: "on_budget") }
         if let feature = draft.newFeature {
             try cluster.state.require(version: ClusterState.journalSince, for: feature)
         }

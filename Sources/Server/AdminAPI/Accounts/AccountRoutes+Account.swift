@@ -74,17 +74,19 @@ extension AccountRoutes {
     func createKey(_ call: Call) async throws(Problem) -> Answer {
         try requireLogin(call.caller)
         let idempotency = try idempotency(call)
-        var fields = try fields(of: call, known: ["title", "scopes", "queues", "lifetime_seconds"])
+        var fields = try fields(of: call, known: ["title", "scopes", "queues", "team", "lifetime_seconds"])
         let title = fields.requiredText("title", 1...limits.keyTitleBytes)
         let scopes = fields.words("scopes", of: Permission.self) ?? []
         let lifetime = fields.integer("lifetime_seconds", 1...limits.keyLifetimeSeconds)
+        let team = fields.text("team", 1...Limits.version1.identifierBytes) ?? ""
         let queues = fields.queues(allowingAll: true) ?? []
         if queues.isEmpty, scopes == [.workQueues] { fields.refuse("queues", "is required with the scope queue:work") }
         try fields.check()
         if !queues.isEmpty { try cluster.state.requireWorkers(for: "a worker key") }
+        if !team.isEmpty { try cluster.state.require(version: ClusterState.boundKeysSince, for: "a key with a team") }
         do throws(AccessFailure) {
             let made = try await accounts.makeKey(
-                titled: title, scopes: scopes, queues: queues, lifetimeSeconds: lifetime.map { UInt64($0) },
+                titled: title, scopes: scopes, queues: queues, team: team, lifetimeSeconds: lifetime.map { UInt64($0) },
                 for: call.caller,
                 act: call.act("user/\(call.caller.name)"), idempotency: idempotency)
             return created(cluster.state.credential(tenant: call.caller.tenant, id: made.id), made.secret)
@@ -174,6 +176,7 @@ extension CredentialView {
         json.field("title", key?.title)
         json.field("scopes", strings: key?.scopes ?? [])
         json.field("queues", strings: key?.queues ?? [])
+        json.field("team", key.flatMap { $0.team.isEmpty ? nil : $0.team })
         json.field("created_at", WallTime(unsigned: record.createdWall).rfc3339)
         let end = record.expiresAt == 0 ? nil : now.wall(at: ClusterTime(microseconds: record.expiresAt))
         json.field("expires_at", end?.rfc3339)

@@ -32,6 +32,7 @@ extension Schemas {
                         "type": "array", "items": word(Permission.allCases.map(\.rawValue)), "uniqueItems": true,
                         "description": "Permissions of the key. Default: all permissions of its owner.",
                     ],
+                    "team": teamName,
                     "queues": [
                         "type": "array", "items": text(matching: "^(\\*|\(QueueName.pattern))$", example: "billing"),
                         "minItems": 1, "maxItems": .integer(Int64(QueueName.limit)),
@@ -111,6 +112,6 @@ extension Schemas {
 
     private static let apiKeyFields: [String: JSONValue] = [
         "key_id": string, "title": string, "scopes": list(of: string), "queues": list(of: string), "created_at": time,
-        "expires_at": nullable(time), "last_used_at": nullable(time),
+        "expires_at": nullable(time), "last_used_at": nullable(time), "team": nullable(string),
     ]
 }

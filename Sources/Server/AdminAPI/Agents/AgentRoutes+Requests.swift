@@ -208,7 +208,7 @@ extension AgentRoutes {
     private static func writeFigures(_ figures: RunFigures?, to json: inout JSONWriter) {
         json.name("figures")
         guard let figures else { return json.null() }
-        json.object { figures.write(to: &$0, statuses: RunFigures.executionStatuses) }
+        json.object { figures.writeTotals(to: &$0, statuses: RunFigures.executionStatuses) }
     }
 
     /// - Parameter rest: what is said beside the agent itself.

@@ -47,6 +47,11 @@ extension RequestHandler {
         let caller = call.caller
         let tags = try UsageHeaders.tags(of: call)
         let team = call.header(UsageHeaders.team)
+        do throws(TeamRefusal) {
+            try caller.checkBinding(to: team)
+        } catch {
+            throw Problem(.forbidden, error.reason)
+        }
         if let team, !caller.teams.contains(team) {
             throw Problem(.forbidden, "X-Amas-Team must name a team that the caller is a member of")
         }

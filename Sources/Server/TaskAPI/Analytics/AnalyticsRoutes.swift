@@ -66,7 +66,7 @@ extension Schemas {
                             ["agent_id": string].merging(series) { $1 }, required: ["agent_id", "totals", "buckets"])),
                     "total": integer, "next_cursor": nullable(string),
                 ], required: ["from", "to", "bucket", "agents", "total", "next_cursor"])
-        ), ("RunFigures", record(figures)),
+        ), ("RunFigures", record(figures.merging(["cost_note": string]) { $1 })),
     ]
 
     static let bucket: JSONValue = [
@@ -95,6 +95,6 @@ extension Schemas {
         "quality_score": [
             "type": ["number", "null"], "minimum": 0, "maximum": 1, "description": "Mean score of completed runs.",
         ],
-        "tokens": tokens, "cost_usd": number,
+        "tokens": tokens, "cost_usd": ["type": "number", "description": .string(RunFigures.costNote)],
     ]
 }

@@ -26,7 +26,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
     package var schemas: [NamedSchema] {
         let fields: [String: JSONValue] = [
             "from": Schemas.text(1...Limits.version1.checkpointNameBytes), "step": Schemas.text(1...limits.stepIDBytes),
-            "version": Schemas.workerVersion,
+            "version": Schemas.workerVersion, "budget_usd": Schemas.dollars,
         ]
         return [("Resumption", Schemas.object(fields, isClosed: true))]
     }
@@ -48,12 +48,13 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
 
     private func resume(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
-        var fields = try fields(of: call, known: ["from", "step", "version"])
+        var fields = try fields(of: call, known: ["from", "step", "version", "budget_usd"])
         var command = ExecuteTask()
         command.apiKey = call.caller.grant(in: cluster.state).apiKey
         command.resumption.from = fields.text("from", 1...Limits.version1.checkpointNameBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
         command.resumption.version = fields.workerVersion() ?? ""
+        command.resumption.budgetMicroUsd = try fields.newBudget(limits, in: cluster.state)
         try fields.check()
         if step != nil, command.resumption.from.isEmpty {
             throw .invalid("step", "needs from; without it, every step that has not completed is resumed")
@@ -80,6 +81,9 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
             return try await commands.triggered(accepted)
         } catch {
             if error.code == .wrongState { throw Self.notResumable(cluster.state.task(key)?.status ?? task.status) }
+            if error.fields.contains(where: { $0.field == "budget_usd" }) {
+                throw .invalid("budget_usd", "is the new total, so it must be more than what has been spent")
+            }
             throw error.fields.contains { $0.field == "from" } ? Self.unknownCheckpoint : error
         }
     }

@@ -77,6 +77,7 @@ package final class ModelRoutes: RouteGroup, RequestHandler {
             json.field("nodes", object: forecast.nodes.write)
             json.field("tokens", object: forecast.demand.tokens.write)
             json.field("cost_usd", object: forecast.demand.costUSD.write)
+            json.field("cost_note", "Only the model calls of tasks. It leaves out direct calls to /v1 and probes.")
             json.field("recommended_nodes", forecast.recommendedNodes)
             json.field("slots_per_node", forecast.slotsPerNode)
             json.field("pattern", forecast.demand.pattern.rawValue)

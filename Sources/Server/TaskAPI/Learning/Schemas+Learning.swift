@@ -27,7 +27,7 @@ extension Schemas {
             "ResourceForecast",
             record([
                 "time_horizon": integer, "arrivals": interval, "slots": interval, "nodes": interval, "tokens": interval,
-                "cost_usd": interval, "recommended_nodes": integer, "slots_per_node": integer,
+                "cost_usd": interval, "cost_note": string, "recommended_nodes": integer, "slots_per_node": integer,
                 "pattern": word(Forecast.Pattern.allCases.map(\.rawValue)), "history_hours": number,
                 "model_version": string,
             ])

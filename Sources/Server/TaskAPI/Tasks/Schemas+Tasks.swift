@@ -8,7 +8,11 @@ import Orchestration
 extension Schemas {
     static let tasks: [NamedSchema] = [
         ("Cancellation", object(["reason": reason], isClosed: true)),
-        ("Decision", object(["step": stepID, "reason": reason, "request": approvalRequest], isClosed: true)),
+        (
+            "Decision",
+            object(
+                ["step": stepID, "reason": reason, "request": approvalRequest, "budget_usd": dollars], isClosed: true)
+        ),
         ("Execution", execution),
         (
             "ExecutionList",
@@ -72,6 +76,10 @@ extension Schemas {
             "deadline_seconds": amount(upTo: limits.deadlineSeconds),
             "max_attempts": whole(1...Int(limits.maxAttempts)),
             "budget_usd": dollars,
+            "on_budget": [
+                "type": "string", "enum": ["fail", "approval"],
+                "description": "With approval, a step whose model call budget_usd does not cover waits for a person.",
+            ],
             "team": newTeam, "concurrency_key": text(1...256), "concurrency_limit": whole(1...Int(limits.concurrency)),
         ], required: ["title", "task_type"], isClosed: true,
         others: [
@@ -182,7 +190,7 @@ extension Schemas {
                         "The step's own parameters, or the details of its request. Returned while approval is pending.",
                 ],
                 "decided_by": nullable(string), "reason": nullable(string), "asked_at": nullable(time),
-                "decided_at": nullable(time),
+                "decided_at": nullable(time), "budget_usd": nullable(number),
             ])),
     ])
 
@@ -190,7 +198,7 @@ extension Schemas {
         "task_id": string, "status": statuses, "progress": ["type": "integer", "minimum": 0, "maximum": 100],
         "current_step": nullable(string), "steps": list(of: reference("Step")), "elapsed_seconds": nullable(number),
         "estimated_remaining_seconds": nullable(number), "node": nullable(string), "attempt": integer,
-        "depends_on": strings, "waiting": waiting,
+        "depends_on": strings, "waiting": waiting, "budget_usd": nullable(number),
         "concurrency_key": [
             "type": ["string", "null"], "description": "Returned while the task is in the live state.",
         ],

@@ -15,10 +15,12 @@ extension TaskRoutes {
 
     private func decide(_ call: Call, isApproved: Bool) async throws(Problem) -> Answer {
         let key = try key(call)
-        var fields = try fields(of: call, known: ["step", "reason", "request"])
+        var fields = try fields(of: call, known: ["step", "reason", "request", "budget_usd"])
         let reason = fields.text("reason", 0...limits.cancelReasonBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
         let request = fields.text("request", 1...limits.approvalRequestBytes) ?? ""
+        let budget = try fields.newBudget(limits, in: cluster.state)
+        if budget > 0, !isApproved { fields.refuse("budget_usd", "is only for an approval") }
         try fields.check()
         if !request.isEmpty { try cluster.state.requireWorkers(for: "request") }
         var command = StepDecided()
@@ -32,10 +34,14 @@ extension TaskRoutes {
         command.decidedBy = call.caller.name
         command.reason = reason
         command.request = request
+        command.budgetMicroUsd = budget
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         switch try await commands.propose(.stepDecided(command), call) {
         case .accepted(let accepted): return try await commands.triggered(accepted)
         case .rejected(.unknownStep): throw .invalid("step", "the task has no step with this ID")
+        case .rejected(.invalid(field: "budget_usd")):
+            throw .invalid(
+                "budget_usd", "needs a request for a higher budget, and must cover what is spent and the next call")
         case .rejected(.stale): throw Problem(.wrongState, "the step is awaiting approval of another request")
         case .rejected(.wrongState): throw Problem(.wrongState, "the step is not awaiting approval")
         case .rejected(let rejection): throw refusal(rejection)

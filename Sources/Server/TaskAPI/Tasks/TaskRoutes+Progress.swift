@@ -42,6 +42,7 @@ extension TaskRoutes {
             let keyed = state.task(key).map(\.spec).flatMap { $0.concurrencyKey.isEmpty ? nil : $0 }
             json.field("concurrency_key", keyed?.concurrencyKey)
             json.field("concurrency_limit", keyed?.concurrencyLimit)
+            json.field("budget_usd", decimal: state.budget(of: key), digits: 6)
             json.waiting(
                 state.task(key).flatMap { WaitingReason($0, in: state, now: moment(in: state), workers: workers) })
             json.field("elapsed_seconds", decimal: elapsed, digits: 3)
@@ -63,7 +64,7 @@ extension TaskRoutes {
         let showsDetails = await mayReadContent(ofTaskOf: view.spec.ownership, call)
         return await state.reading { state in
             var parameters: [UInt32: [UInt8]] = [:]
-            for approval in awaited where showsDetails || approval.request.isEmpty {
+            for approval in awaited where !approval.hasBudget && (showsDetails || approval.request.isEmpty) {
                 let step = approval.step
                 let request = state.checkpoint(approval.request, of: key, step: step, isApproval: true)
                 let payload = request?.value ?? view.spec.steps[Int(step)].parameters
@@ -158,6 +159,7 @@ extension ApprovalRecord {
         json.field("state", state)
         json.field("request", request.isEmpty ? nil : requestID)
         json.field("subject", subject.isEmpty ? nil : subject)
+        json.field("budget_usd", decimal: hasBudget ? budget.microUsd : nil, digits: 6)
         json.name("parameters")
         switch parameters {
         case nil: json.null()

@@ -8,13 +8,14 @@ extension AccessControl {
     /// - Parameters:
     ///   - scopes: what the key is cut down to; empty for all that its user may do.
     ///   - queues: the worker queues that it serves. With them, `scopes` defaults to `queue:work` alone.
+    ///   - team: the team that it is bound to; empty for none.
     ///   - lifetimeSeconds: nil for ever, at most ten years.
     ///   - idempotency: of a client that may ask twice.
     /// - Throws: `invalid` also for a caller that has not logged in: a stolen key must not make others, which would
     ///   outlive it; `loginTooOld`; `rejected(repeated)`, with the key's id, if the same request has made it before:
     ///   nobody can be told the key itself again.
     public func makeKey(
-        titled title: String, scopes: [Permission], queues: [String] = [], lifetimeSeconds: UInt64?,
+        titled title: String, scopes: [Permission], queues: [String] = [], team: String = "", lifetimeSeconds: UInt64?,
         for principal: Principal, act: Act,
         idempotency: IdempotencyKey? = nil
     ) async throws(AccessFailure) -> NewKey {
@@ -24,6 +25,9 @@ extension AccessControl {
         let scopes = queues.isEmpty ? scopes : scopes + [.workQueues]
         guard queues.isEmpty || !scopes.contains(.approveSteps) else {
             throw .invalid(field: "scopes", reason: "a worker key cannot have task:approve")
+        }
+        guard team.isEmpty || principal.teams.contains(team) else {
+            throw .invalid(field: "team", reason: "must be one of your teams")
         }
         try checkKey(title, scopes, lifetimeSeconds, of: principal)
         try await requireFreshLogin(of: principal)
@@ -41,6 +45,7 @@ extension AccessControl {
             $0.spec.key.secretSha256 = Data(key.digest)
             $0.spec.key.scopes = Set(scopes).map(\.rawValue).sorted()
             $0.spec.key.queues = Set(queues).sorted()
+            $0.spec.key.team = team
             $0.lifetimeMilliseconds = (lifetimeSeconds ?? 0) * 1_000
         }
         if let idempotency { command.idempotency = idempotency }
@@ -99,6 +104,9 @@ extension AccessControl {
         guard id != key.id, let new = log.state.credential(tenant: tenant, id: id), new.isKey,
             new.record.spec.owner == old.owner
         else { throw .invalid(field: "successor", reason: "must be the ID of another API key of \(old.owner)") }
+        guard old.key.team.isEmpty || old.key.team == new.record.spec.key.team else {
+            throw .invalid(field: "successor", reason: "must be bound to the team \(old.key.team) too")
+        }
         let scopes = new.record.spec.key.scopes
         guard scopes.isEmpty || !old.key.scopes.isEmpty && old.key.scopes.allSatisfy(scopes.contains) else {
             throw .invalid(field: "successor", reason: "must have all scopes of the revoked key")

@@ -32,6 +32,8 @@ public struct Principal: Hashable, Sendable {
     public var scope: TeamScope?
     /// The team of a new object that names none; empty for none.
     public var defaultTeam = ""
+    /// The only team for which an API key may call models and save objects.
+    public var boundTeam: String?
 
     public init(
         name: String, tenant: String = "default", credential: Credential, roles: [Role] = [],

@@ -38,6 +38,8 @@ public struct ReasoningRequest: Sendable {
     public var maximumTokens: Int
     /// Millionths of a US dollar that all attempts together may cost; nil for no limit.
     public var maximumCostMicroUSD: Int64?
+    /// False if the maximum only has to cover the estimate.
+    public var cutsAtMaximumCost = true
     public var deadline: ContinuousClock.Instant?
     /// Receives the response's text so far. Must not block.
     public var showDraft: (@Sendable (String) -> Void)?
@@ -58,6 +60,8 @@ public struct ReasoningOutcome: Sendable, Codable {
     public var costMicroUSD: Int64
     /// Why no provider was called, where the attempts do not say it.
     public var refusal: String?
+    /// True if a person was asked for a higher budget. It is optional because stored turns lack it.
+    public var awaitsBudget: Bool?
 
     public struct Answer: Sendable, Codable {
         public var text: String

@@ -114,6 +114,7 @@ struct ReasoningLoop {
             let turn = "turn.\(request.turns.count + 1)"
             let saved = try await context.checkpoints?.read(turn, as: ReasoningOutcome.self)
             let outcome = if let saved { saved } else { await reason(request) }
+            if outcome.awaitsBudget == true { throw .needsApproval(subject: "a higher budget") }
             course.add(outcome)
             try Agent.checkTime(context.deadline)
             guard let answer = outcome.answer else {

@@ -18,7 +18,8 @@ public enum GraphQuery: String, CaseIterable, Sendable {
         case .executionPath: "A task's step attempts in order, with their agents and providers."
         case .similarTasks: "Tasks that share a task's target, type or agents."
         case .shortestPath: "The shortest connection between two tasks."
-        case .agentPerformance: "Runs, success, quality, duration and cost of each agent."
+        case .agentPerformance:
+            "Runs, success, quality, duration and cost of each agent. The cost leaves out calls outside these runs."
         case .bestAgents: "Agents with at least 3 runs of a task type, ranked by success and quality."
         case .affinity: "Which agents run which task types."
         case .collaboration: "Agents that worked on the same tasks, with PageRank and communities."

@@ -67,6 +67,7 @@ export function Keys(): ReactElement {
                     <span className="strong">{key.title}</span> <code>{key.key_id}</code>
                     <span className="muted small block">{key.scopes.join(", ") || "All permissions of its owner"}</span>
                     {!!key.queues?.length && <span className="muted small block">Queues: {key.queues.join(", ")}</span>}
+                    {key.team && <span className="muted small block">Team: {key.team}</span>}
                   </>
                 ),
               },
@@ -126,6 +127,7 @@ function NewKey({ onCreated }: { onCreated: (secret: string | null) => void }): 
       title: values("title"),
       scopes: scopes.length ? scopes : undefined,
       queues: queues.length ? queues : undefined,
+      team: values("team") || undefined,
       lifetime_seconds: Number(values("days")) * 86_400 || undefined,
     };
     onCreated((await api("POST /api/v1/auth/api-keys", { body, idempotencyKey })).key);
@@ -140,6 +142,16 @@ function NewKey({ onCreated }: { onCreated: (secret: string | null) => void }): 
       <Field label="Lifetime in days" hint="Empty: the key does not expire.">
         <input name="days" type="number" min={1} defaultValue={90} />
       </Field>
+      {!!account.teams?.length && (
+        <Field label="Team" hint="It pays for all of the key's calls and tasks, and the key cannot choose another.">
+          <select name="team">
+            <option value="">Any of yours</option>
+            {account.teams.map((team) => (
+              <option key={team}>{team}</option>
+            ))}
+          </select>
+        </Field>
+      )}
       {account.may("queue:work") && (
         <Field
           label="Worker queues"

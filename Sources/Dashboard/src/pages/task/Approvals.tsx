@@ -7,6 +7,7 @@ import { Field } from "../../components/Form";
 import { Facts } from "../../components/Layout";
 import { TaskLink, Time } from "../../components/Values";
 import { exactText, revealed } from "../../json";
+import { BudgetField } from "./Resume";
 import { Timeline } from "./timeline/Timeline";
 
 interface Props {
@@ -50,6 +51,12 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
   const absence = request && !step.approval?.parameters ? "shown to those who may control or approve the task" : "none";
   const path = { task_id: task.task_id };
   const subject = `step ${step.id} of ${task.title}`;
+  const budget = step.approval?.budget_usd;
+  async function approve(idempotencyKey: string, budget_usd?: number): Promise<string> {
+    const body = { step: step.id, request, budget_usd };
+    await api("POST /api/v1/tasks/{task_id}/approve", { path, idempotencyKey, body });
+    return `Approved step ${step.id}.`;
+  }
   return (
     <article className="approval stack" aria-label={`Approval of ${subject}`}>
       {showsTask && <TaskLink task={task} />}
@@ -61,7 +68,7 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
           Tools: !request && agent?.tools.map((tool) => tool.name).join(", "),
           Target: task.target && <code>{task.target}</code>,
           [request ? "Details" : "Parameters"]:
-            Object.keys(parameters).length > 0 ? <pre>{exactText(parameters)}</pre> : absence,
+            Object.keys(parameters).length > 0 ? <pre>{exactText(parameters)}</pre> : !budget && absence,
           Description: task.description && <span className="lines">{task.description}</span>,
           Requested: (
             <>
@@ -75,19 +82,18 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
       {showsTask && <Background task={task} />}
       {mayDecide ? (
         <div className="row">
-          <ActionButton
-            className="primary"
-            label="Approve"
-            subject={subject}
-            onClick={async (idempotencyKey) => {
-              await api("POST /api/v1/tasks/{task_id}/approve", {
-                path,
-                idempotencyKey,
-                body: { step: step.id, request },
-              });
-              return `Approved step ${step.id}.`;
-            }}
-          />
+          <ActionButton className="primary" label="Approve" subject={subject} onClick={(key) => approve(key)} />
+          {budget && (
+            <DialogButton
+              label="Other amount"
+              subject={subject}
+              title="Approve another budget?"
+              confirmLabel="Approve"
+              onConfirm={(values, key) => approve(key, Number(values("budget_usd")))}
+            >
+              <BudgetField amount={budget} />
+            </DialogButton>
+          )}
           <DialogButton
             label="Reject"
             subject={subject}

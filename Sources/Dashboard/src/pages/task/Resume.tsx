@@ -4,6 +4,8 @@ import type { Entry } from "../../api/journal";
 import { type Progress, type Task, useTaskPermission } from "../../api/resources";
 import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Notice } from "../../components/Feedback";
+import { Field } from "../../components/Form";
+import { dollars } from "../../format";
 
 interface ResumeProps {
   taskID: string;
@@ -17,6 +19,37 @@ export function ResumeButton({ taskID, ...button }: ResumeProps): ReactElement {
     return "The task continues from its checkpoints.";
   }
   return <ActionButton {...button} label="Resume" onClick={resume} />;
+}
+
+/** A task can also fail for its budget with another reason, for example through a child. */
+export function ResumeWithBudgetButton({ task }: { task: Task }): ReactElement | null {
+  const spent = task.execution_metadata.cost_usd + task.execution_metadata.children_cost_usd;
+  if (spent === 0 && task.error_details?.reason !== "budget") return null;
+  return (
+    <DialogButton
+      label="Raise budget"
+      confirmLabel="Resume"
+      title="Resume with a new budget?"
+      onConfirm={async (values, idempotencyKey) => {
+        await api("POST /api/v1/tasks/{task_id}/resume", {
+          path: { task_id: task.task_id },
+          idempotencyKey,
+          body: { budget_usd: Number(values("budget_usd")) },
+        });
+        return "The task continues from its checkpoints.";
+      }}
+    >
+      <BudgetField hint={`The task and its children have spent ${dollars(spent)}.`} />
+    </DialogButton>
+  );
+}
+
+export function BudgetField({ hint, amount }: { hint?: string; amount?: number }): ReactElement {
+  return (
+    <Field label="New total budget in US dollars" hint={hint}>
+      <input name="budget_usd" type="number" min={0} step="any" defaultValue={amount} required />
+    </Field>
+  );
 }
 
 interface ResumeFromProps {

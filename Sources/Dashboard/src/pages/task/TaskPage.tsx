@@ -30,7 +30,7 @@ import { Findings } from "./Findings";
 import { History } from "./History";
 import { Jobs } from "./Jobs";
 import { Predicted } from "./Predicted";
-import { RepeatedEffectsWarning, ResumeButton } from "./Resume";
+import { RepeatedEffectsWarning, ResumeButton, ResumeWithBudgetButton } from "./Resume";
 import { Score } from "./Score";
 import { StreamCard } from "./StreamCard";
 import { Timeline } from "./timeline/Timeline";
@@ -172,6 +172,7 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
   return (
     <>
       {mayExecute && task.status === "failed" && <ResumeButton className="primary" taskID={task.task_id} />}
+      {mayExecute && task.status === "failed" && <ResumeWithBudgetButton task={task} />}
       {mayExecute && <TaskVersionButton task={task} />}
       {mayExecute && progress?.waiting?.reason === "held" && (
         <ActionButton className="primary" label="Start" onClick={execute} />

@@ -1,0 +1,102 @@
+import FoundationEssentials
+import Raft
+import SwiftProtobuf
+
+/// Lets a task continue after it has spent its budget: a resume or an approval sets a new one (`design/state.md` 34).
+extension ClusterState {
+    /// The nearest of the task and its ancestors that has a budget of its own, or the task itself without any.
+    func budgetHolder(of key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> (key: TaskKey, spent: UInt64) {
+        guard ownBudget(of: key, record, spec) == nil,
+            let holder = record.ancestors(of: key).lazy.compactMap({ task($0) })
+                .first(where: { ownBudget(of: $0.key, $0.record, $0.spec) != nil })
+        else { return (key, record.spentMicroUSD) }
+        return (holder.key, holder.record.spentMicroUSD)
+    }
+
+    /// Asks to double the budget that has the least left. The caller writes the record.
+    /// - Returns: false if the call's cost is covered by now.
+    mutating func askForBudget(
+        covering cost: UInt64, forStep step: UInt32, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec
+    ) -> Bool {
+        guard let remaining = remainingBudget(of: key), remaining.left < cost, let holder = task(remaining.tightest),
+            let budget = ownBudget(of: holder.key, holder.record, holder.spec)
+        else { return false }
+        let spent = holder.record.spentMicroUSD
+        var request = BudgetRequest()
+        request.taskID = holder.key.id
+        request.microUsd = max(budget, spent).addingSaturated(max(budget, cost))
+        request.uncoveredMicroUsd = cost
+        let owner = holder.key == key ? "" : " of \(holder.key.id)"
+        let subject =
+            "Raise the budget\(owner) from $\(budget.dollars) to $\(request.microUsd.dollars). $\(spent.dollars) is "
+            + "spent, and the next model call needs about $\(cost.dollars)."
+        touch(&record)
+        askForApproval(
+            ofStep: step, key, &record, spec, subject: subject, request: ("amas:budget:\(request.microUsd)", 0))
+        record.approvals[record.approvals.count - 1].budget = request
+        return true
+    }
+
+    /// The budget that an approval sets. Nil if the request is not for one, or if the amount does not cover its call.
+    func budgetChange(approving approval: ApprovalRecord, with amount: UInt64, tenant: String) -> (TaskKey, UInt64)? {
+        guard approval.hasBudget, let key = TaskKey(tenant: tenant, id: approval.budget.taskID), let holder = task(key)
+        else { return nil }
+        guard amount > 0 else {
+            return (key, max(approval.budget.microUsd, ownBudget(of: key, holder.record, holder.spec) ?? 0))
+        }
+        let needed = holder.record.spentMicroUSD.addingSaturated(approval.budget.uncoveredMicroUsd)
+        return amount >= needed ? (key, amount) : nil
+    }
+
+    /// Also approves the requests of the task and its descendants that the new budget covers.
+    mutating func setBudget(of key: TaskKey, to amount: UInt64, by user: String) {
+        guard var record = tables.tasks[key] else { return }
+        var spec = spec(of: key)
+        spec.budgetMicroUsd = amount
+        spec.clearOwnBudgetMicroUsd()
+        putSpec(spec, at: key, of: &record)
+        touch(&record)
+        putTask(record, at: key)
+        approveCoveredRequests(of: key, by: user)
+        guard hasUnfinishedDescendants(key) else { return }
+        var work = WorkRecord()
+        work.user = user
+        addWork(.fundDescendants(key), work)
+    }
+
+    /// Returns true when all descendants have been examined.
+    mutating func continueFunding(descendantsOf ancestor: TaskKey, _ work: WorkRecord) -> Bool {
+        visitDescendants(of: ancestor, for: .fundDescendants(ancestor), work) { state, key in
+            state.approveCoveredRequests(of: key, by: work.user)
+        }
+    }
+
+    private mutating func approveCoveredRequests(of key: TaskKey, by user: String) {
+        guard var record = tables.tasks[key], !record.status.isTerminal, record.status != .cancelling,
+            record.approvals.contains(where: \.awaitsBudget), let left = remainingBudget(of: key)?.left
+        else { return }
+        var decision = StepDecided()
+        decision.isApproved = true
+        decision.decidedBy = user
+        decision.reason = "the budget was raised"
+        let spec = spec(of: key)
+        while let place = record.approvals.firstIndex(where: { $0.awaitsBudget && $0.budget.uncoveredMicroUsd <= left })
+        {
+            decide(approvalAt: place, by: decision, hasTimedOut: false, key, &record, spec)
+        }
+        putTask(record, at: key)
+    }
+}
+
+extension ApprovalRecord {
+    public var awaitsBudget: Bool { code == .awaited && hasBudget }
+}
+
+extension UInt64 {
+    /// Micro-dollars as dollars with two to six decimals. Apply stores this text.
+    fileprivate var dollars: String {
+        var fraction = String(1_000_000 + self % 1_000_000).dropFirst()
+        while fraction.count > 2, fraction.last == "0" { fraction.removeLast() }
+        return "\(self / 1_000_000).\(fraction)"
+    }
+}
