@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import NoReturn, Protocol
 
-from .._digests.fingerprint import MUTATED
 from .._output.log_buffer import LogBuffer
 from .._replay.entry import Entry
 from .._replay.history import History
@@ -119,7 +118,7 @@ class Guard:
             return
         if not call.entry:
             yield from self.check_new_call(call, may_wait, takes_message)
-        elif may_wait and self._has_moved(call.entry):
+        elif may_wait and self.has_moved(call.entry):
             # Its outcome replaces the stored identity, which the old code needs if another branch diverges.
             yield from self.await_other_branches()
         if isinstance(divergence := self._attempt.suspension, Diverged):
@@ -130,7 +129,7 @@ class Guard:
 
     def follows_new_work(self, call: Call) -> bool:
         """Once this version has gone beyond the stored path, what it has not reached counts as removed."""
-        is_by_name = call.options.may_change or _is_in_run(call.branch)
+        is_by_name = call.options.may_change or is_in_run(call.branch)
         return self.is_strict and self.path.last_version == self.version and not is_by_name
 
     def check_new_call(
@@ -140,11 +139,11 @@ class Guard:
             return
         self._refuse_doubtful_lambda(call.branch, call.passed)
         notes = call.identity.notes
-        site = "" if notes.is_framework or _is_in_run(call.branch) else f" at {call.identity.site}"
+        site = "" if notes.is_framework or is_in_run(call.branch) else f" at {call.identity.site}"
         place = place_of(call.branch, call.passed, notes.is_unwinding)
         action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt, call)
-        is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
-        if is_in_run or ((self.is_strict or takes_message) and not self.has_read_cancellation):
+        is_run_call = is_in_run(call.branch) or (notes.is_framework and any(map(is_in_run, call.branch.lineage())))
+        if is_run_call or ((self.is_strict or takes_message) and not self.has_read_cancellation):
             if may_wait and call.has_key and self._repeated_mark(call):
                 self._repetitions[call] = action
             try:
@@ -163,7 +162,7 @@ class Guard:
         self._refuse_doubtful_lambda(branch, branch.passed)
         if self.path.has_tracks(branch.level):
             action = Action(description, place_of(branch, branch.passed, is_unwinding=False))
-            if _is_in_run(branch) or (self.is_strict and not self.has_read_cancellation):
+            if is_in_run(branch) or (self.is_strict and not self.has_read_cancellation):
                 yield from self._decide(action, may_wait)
             else:
                 self._suspect(action)
@@ -173,30 +172,7 @@ class Guard:
         if call.level and self.path.has_tracks(call.level):
             root = call.level.root
             action = Action(f"the end of checkpoint {call.name!r}", place_of(root, root.passed, is_unwinding=False))
-            yield from self._decide(action.only(self._is_from_other_version), may_wait)
-
-    def check_match(self, call: Call) -> None:
-        """Refuses the guesses of the matcher that only hold for unchanged code."""
-        if call.is_matched_by_chance and self._has_moved(call.entry):
-            problem = (
-                f"the replay has diverged: {call.identity.describe()} is in another task or thread than before, and "
-                f"cannot tell whether the stored checkpoint {call.name!r} is its own."
-            )
-            self._attempt.suspend(Diverged(f"{problem} {ADVICE}"))
-        mark = self.path.mark_of(call)
-        if mark and mark.identity and self._is_from_other_version(mark) and self._may_be_other_call(call, mark):
-            self._refuse_match(call, mark, mark.identity)
-        if mark and (mark.notes.is_inherited or self._is_from_other_version(mark)):
-            call.identity = call.identity._replace(notes=call.identity.notes._replace(is_inherited=True))
-
-    def check_subject(self, call: Call) -> None:
-        """For an approval without details, whose subject is all that a user has seen."""
-        mark = self.path.mark_of(call, is_approval=True)
-        if not mark or not mark.identity or not self._is_from_other_version(mark):
-            return
-        if mark.identity.digests.plain != call.identity.digests.plain:
-            problem = f"the request at {call.identity.site} has another subject than {mark.describe()}, and no details."
-            self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
+            yield from self._decide(action.only(self.is_from_other_version), may_wait)
 
     def decide_deferred(self) -> Delays:
         """Every interrupted branch waits here, so that its parent does not cancel those that still replay."""
@@ -266,33 +242,13 @@ class Guard:
     async def hold_async(self, delays: Delays) -> None:
         await hold_async(self._attempt.activity, delays)
 
-    def _is_from_other_version(self, mark: Mark) -> bool:
+    def is_from_other_version(self, mark: Mark) -> bool:
         return self.is_strict and mark.identity is not None and mark.notes.version != self.version
 
-    def _has_moved(self, stored: Entry | Mark | None) -> bool:
+    def has_moved(self, stored: Entry | Mark | None) -> bool:
         """Whether a worker that had a version, and another one, has stored it."""
         identity = stored.identity if stored else None
         return self.is_strict and identity is not None and identity.notes.version not in ("", self.version)
-
-    def _may_be_other_call(self, call: Call, mark: Mark) -> bool:
-        """If the code has lost the call that stored the mark, the matcher gives it to the next call of its name."""
-        if call.options.may_change or _is_in_run(call.branch):
-            return False
-        if call.is_matched_by_name:
-            return True
-        if not mark.is_required or mark.is_framework or not mark.identity:
-            return False
-        if mark.notes.body and mark.notes.body != call.identity.notes.body:
-            return True
-        # The function's name or incidental data may differ, as long as the calls around it confirm its place.
-        is_equal = mark.identity.digests.content in (call.identity.digests.content, MUTATED)
-        with self._attempt.lease.lock:
-            if call.identity.notes.body and not mark.notes.code:
-                # Of a released lambda, only its line is known. Parallel branches may reach it in another order.
-                self.path.released_lambdas.note_match(call, mark.identity)
-                is_equal &= mark.identity.site == call.identity.site
-                is_equal &= bool(call.branch.path) or not call.is_beyond(mark.sequence)
-            return not is_equal and not self.path.is_in_place(call, mark)
 
     def _refuse_doubtful_lambda(self, branch: Branch, passed: float) -> None:
         if not self.is_strict or self.path.is_exhausted:
@@ -300,16 +256,16 @@ class Guard:
         with self._attempt.lease.lock:
             call = self.path.released_lambdas.doubtful_call(branch, passed)
         if call and (mark := self.path.mark_of(call)) and mark.identity:
-            self._refuse_match(call, mark, mark.identity)
+            self.refuse_match(call, mark, mark.identity)
 
-    def _refuse_match(self, call: Call, mark: Mark, stored: Identity) -> NoReturn:
+    def refuse_match(self, call: Call, mark: Mark, stored: Identity) -> NoReturn:
         problem = describe_change(call, stored, mark.describe())
         self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
 
     def _repeated_mark(self, call: Call) -> Mark | None:
         """An equal checkpoint that the matcher has left to another branch, which the new code may not have."""
         with self._attempt.lease.lock:
-            return earliest(filter(self._has_moved, self.path.unreached_twins(call)))
+            return earliest(filter(self.has_moved, self.path.unreached_twins(call)))
 
     def _suspect(self, action: Action) -> bool:
         level = action.place.branch.level
@@ -352,7 +308,7 @@ class Guard:
         except GeneratorExit:
             # A timeout that only this wait has caused would send changed code down a wrong path.
             with contextlib.suppress(Interrupted):
-                self._fail_if(Survey.own, action.only(self._is_from_other_version))
+                self._fail_if(Survey.own, action.only(self.is_from_other_version))
             raise
         finally:
             self._suspects.discard(action)
@@ -365,8 +321,8 @@ class Guard:
             self._fail_if(Survey.of_ancestors, action)
         elif action.ends_attempt:
             self.deferred.add(action)
-        elif not _is_in_run(branch):
-            self._fail_if(Survey.expected, action.only(self._is_from_other_version))
+        elif not is_in_run(branch):
+            self._fail_if(Survey.expected, action.only(self.is_from_other_version))
             if not (_may_share_work(branch) and self.path.has_name(action.name)):
                 self._fail_if(Survey.own, action)
 
@@ -379,7 +335,7 @@ class Guard:
             return False
         with self._attempt.lease.lock:
             mark = earliest(self.survey(action.place.branch.level).expected(action.place))
-        if not mark or self._is_from_other_version(mark):
+        if not mark or self.is_from_other_version(mark):
             return False
         return stall.seconds < mark.notes.seconds + TIMEOUT_MARGIN_SECONDS
 
@@ -415,7 +371,7 @@ class Guard:
         return False
 
 
-def _is_in_run(branch: Branch) -> bool:
+def is_in_run(branch: Branch) -> bool:
     return branch.follower.track.startswith(RUN_TRACK)
 
 

@@ -19,6 +19,7 @@ from .._replay.order import Order
 from .._replay.tree import Call, Level, tick
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
+from .match_checks import check_match
 from .store import Store
 from .tracing import checkpoint_span
 from .turns import pass_turn, wait_for_turn, wait_for_turn_async
@@ -151,7 +152,7 @@ class Steps:
         call.branch.waiting = None
         if call.entry:
             call.identity = call.identity._replace(ticket=_ticket(call.entry))
-            self._attempt.guard.check_match(call)
+            check_match(self._attempt, call)
             if call.is_matched_by_name and call.entry.identity and (dry_replay := self._attempt.dry_replay):
                 changed = difference(call, call.entry.identity)
                 dry_replay.remark(f"{call.name!r} was found by its name alone: it differs in {changed}.")

@@ -7,6 +7,7 @@ from typing import Any
 
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.holding import Delays
+from .._checkpoints.match_checks import check_subject
 from .._checkpoints.store import Store
 from .._replay import cancellation
 from .._replay.current import is_on_event_loop
@@ -39,7 +40,7 @@ def request(
     call.follows_new_work = not details and attempt.guard.follows_new_work(call)
     _name(attempt, call)
     if not details:
-        attempt.guard.check_subject(call)
+        check_subject(attempt, call)
     decision = attempt.history.decisions.get(call.name, {})
     # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.
     if json.dumps(decision.get("details"), sort_keys=True) == json.dumps(details, sort_keys=True):
