@@ -84,6 +84,7 @@ prepare_suite() {
       install_amas_package ;;
     RealModel) prepare_real_model ;;
     Teams) add_test_packages websockets ;;
+    Usage) install_amas_package ;;
     Workers)
       require_packages jq
       export TEST_OLDEST_PYTHON=""

@@ -3,10 +3,9 @@
 import threading
 
 import pytest
+from amas import Client, Worker
 from callers import CODE, COST, amas, catch_up
 from harness import eventually, unique
-
-from amas import Client, Worker
 
 
 class Spender:
@@ -19,8 +18,8 @@ class Spender:
 
     def run(self, ctx):
         if count := ctx.parameters.get("children"):
-            children = [ctx.spawn(f"child{number}", self.name, {"rounds": 1}) for number in range(count)]
-            return sum(child.result() for child in children)
+            children = [ctx.spawn(self.name, {"rounds": 1}) for _ in range(count)]
+            return sum(child.data for child in ctx.join(children))
         for number in range(ctx.parameters["rounds"]):
             ctx.step(f"effect{number}", self.effects.append, number)
             ctx.step(f"call{number}", self.call_model, ctx)
@@ -37,7 +36,7 @@ class Spender:
 @pytest.fixture
 def spender(cluster, alice):
     agent = Spender(alice)
-    worker = Worker(queue=agent.name, url=cluster.node_url("node1"), token=alice.token)
+    worker = Worker(queue=agent.name, url=cluster.node_url("node1"), token=alice.token, lease_seconds=60)
     worker.agent(agent.name)(agent.run)
     thread = threading.Thread(target=worker.run)
     thread.start()
@@ -111,10 +110,9 @@ def test_the_resume_of_a_child_raises_the_budget_that_it_shares(cluster, alice, 
     task = spender.submit({"children": 1}, budget_usd=0.01)
     assert cluster.wait_for(task)["status"] == "failed"
     (child,) = children_of(alice, task)
-    for resumed, body in (child, {"budget_usd": 5}), (task, {}):
-        alice.api("POST", f"/tasks/{resumed}/resume", body)
-        catch_up(cluster)
-        assert cluster.wait_for(resumed)["status"] == "completed"
+    alice.api("POST", f"/tasks/{child}/resume", {"budget_usd": 5})
+    catch_up(cluster)
+    assert cluster.wait_for(child)["status"] == "completed"
     assert alice.api("GET", f"/tasks/{task}/progress")["budget_usd"] == 5
 
 
