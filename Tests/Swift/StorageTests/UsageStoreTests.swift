@@ -21,6 +21,34 @@ struct UsageStoreTests {
         return call
     }
 
+    @Test("calls from before and after the migration that adds fractions have one sum")
+    func layouts() async throws {
+        try await Database.with { database in
+            let cluster = try #require(ClusterIdentity(try LoggedState().state))
+            _ = try await TaskProjection(pool: database.writer, logger: .silent).watermark(of: cluster)
+            let store = UsageStore(pool: database.writer)
+            let query = UsageQuery(tenant: "default")
+            let rounds: [(rename: String, calls: Range<Int>, cost: Int64)] = [
+                ("cost_remainder TO absent", 0..<5, 10), ("absent TO cost_remainder", 5..<10, 47),
+            ]
+            for round in rounds {
+                for table in ["usage_calls", "usage_rollups"] {
+                    try await database.execute("ALTER TABLE \(table) RENAME \(round.rename)")
+                }
+                var batch = UsageBatch()
+                for var call in calls[round.calls] {
+                    call.amounts.costRemainder = 400_000
+                    batch.append(call)
+                }
+                try await store.write(batch, of: cluster)
+                let found = try await store.groups(query, by: .attribute(.user), limit: 9, of: cluster)
+                let listed = try await store.calls(query, task: nil, before: nil, limit: 100, of: cluster)
+                #expect(found.total.amounts.costMicroUSD == round.cost)
+                #expect(listed.count == round.calls.upperBound)
+            }
+        }
+    }
+
     @Test("every range equals the sum of its calls, after repeated writes and after expiry")
     func sums() async throws {
         try await Database.with { database in

@@ -68,6 +68,13 @@ struct UsageCommand: ParsableCommand {
             printTable(
                 (report["groups"]?.arrayValue ?? []) + [JSONValue(members: total)],
                 [groupBy, "calls", "failed_calls", "input_tokens", "cached_input_tokens", "output_tokens", "cost_usd"])
+            if let calls = total["estimated_calls"]?.integerValue, calls > 0 {
+                let cost = digits(total["estimated_cost_usd"]?.numberValue ?? 0)
+                Terminal.error("note: the cost of \(calls) of these calls, \(cost) USD, is an estimate")
+            }
+            if let calls = total["unpriced_calls"]?.integerValue, calls > 0 {
+                Terminal.error("note: the cost leaves out \(calls) of these calls, whose model has no price")
+            }
         }
     }
 
@@ -89,6 +96,8 @@ struct UsageCommand: ParsableCommand {
                 "ended_at", "user", "model", "status", "input_tokens", "output_tokens", "latency_ms", "cost_usd",
             ]
             if calls.contains(where: { !TaskPrinting.plain($0["version"]).isEmpty }) { columns.append("version") }
+            if calls.contains(where: { $0["estimated"]?.boolValue == true }) { columns.append("estimated") }
+            if calls.contains(where: { $0["priced"]?.boolValue == false }) { columns.append("priced") }
             printTable(calls, columns)
             if page["next_cursor"]?.stringValue != nil { Terminal.error("there are older calls; --csv prints all") }
         }
@@ -108,16 +117,20 @@ struct UsageCommand: ParsableCommand {
         Terminal.error("note: the sums may be too low: PostgreSQL has lost model calls from this time range")
     }
 
+    /// Six decimal places, or twelve for an amount that would otherwise appear as zero.
+    private static func digits(_ dollars: Double) -> String {
+        let isTiny = dollars < 1e-6
+        let units = UInt64(exactly: (dollars * (isTiny ? 1e12 : 1e6)).rounded()) ?? 0
+        return String(decoding: JSONWriter.document { $0.decimal(units, digits: isTiny ? 12 : 6) }, as: UTF8.self)
+    }
+
     static func printTable(_ rows: [JSONValue], _ columns: [String]) {
         func cell(_ row: JSONValue, _ column: String) -> String {
             if row[column]?.arrayValue?.isEmpty == true { return "(none)" }
             guard column.hasSuffix("_usd"), let amount = row[column]?.numberValue else {
                 return TaskPrinting.plain(row[column])
             }
-            let digits = JSONWriter.document {
-                $0.decimal(UInt64(exactly: (amount * 1_000_000).rounded()) ?? 0, digits: 6)
-            }
-            return String(decoding: digits, as: UTF8.self)
+            return digits(amount)
         }
         let lines = rows.map { row in columns.map { cell(row, $0) } }
         Terminal.output(Terminal.table([columns.map { $0.uppercased() }] + lines))

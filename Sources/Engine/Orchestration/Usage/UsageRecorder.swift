@@ -33,8 +33,15 @@ public struct UsageRecorder: Sendable {
         registry.gauge(
             "amas_usage_buffered_calls", help: "Model calls that this node has not written to the usage ledger yet.",
             sampledBy: { Double(writer.read(\.count)) })
-        guard store != nil else { return }
+        let estimated = registry.counter(
+            "amas_usage_estimated_total", help: "Model calls that this node has booked at an estimate.")
+        let unpriced = registry.counter(
+            "amas_usage_unpriced_total", help: "Model calls that this node has booked at zero for lack of a price.")
+        let hasLedger = store != nil
         router.observeUsage { record in
+            if record.isEstimate { estimated.increment(by: 1) }
+            if record.isUnpriced { unpriced.increment(by: 1) }
+            guard hasLedger else { return }
             // The router knows only the system clock, and retention deletes by this time.
             var stamped = record
             stamped.ended = clock()
@@ -72,13 +79,23 @@ extension UsageCall {
             taskID = attribution.step?.taskID
         }
         latencyMilliseconds = Int64(record.latency / .milliseconds(1))
+        providerRequestID = record.requestID ?? ""
         guard let usage = record.usage else { return }
         func count(_ tokens: Int?) -> Int64 { Int64(Int32(clamping: tokens ?? 0)) }
         amounts.costMicroUSD = record.cost.amount
+        amounts.costRemainder = record.cost.remainder
         amounts.inputTokens = count(usage.input)
         amounts.outputTokens = count(usage.output)
         amounts.cachedInputTokens = count(usage.cachedInput)
         amounts.cacheWriteTokens = count(usage.cacheWrite)
         amounts.reasoningTokens = count(usage.reasoning)
+        amounts.audioInputTokens = count(usage.audioInput)
+        amounts.audioOutputTokens = count(usage.audioOutput)
+        amounts.unpricedCalls = record.isUnpriced ? 1 : 0
+        serviceTier = usage.tier?.rawValue ?? ""
+        guard record.isEstimate else { return }
+        amounts.estimatedCalls = 1
+        amounts.estimatedMicroUSD = record.cost.amount
+        amounts.estimatedRemainder = record.cost.remainder
     }
 }

@@ -57,11 +57,9 @@ extension GatewayRoutes {
             let failure = (error as? ProviderFailure).map { failure in
                 let cause =
                     failure == .cancelled && context.condition.isLeaving ? "the node is shutting down" : failure.detail
-                // Anthropic's clients repeat a request after this kind of error.
-                var code = ProblemCode.providersFailed
-                if dialect == .anthropicMessages, case .limited(.capacity, _, _) = failure { code = .overloaded }
                 if meter?.hasLeaseEnded == true { return Problem(WorkerError.modelCallClosed) }
-                return Problem(code, "the stream from \(stream.provider) was interrupted: \(cause)")
+                return Problem(
+                    failure, inStreamOf: dialect, "the stream from \(stream.provider) was interrupted: \(cause)")
             }
             let problem = Task.isCancelled ? nil : failure ?? error as? Problem
             let reason = problem?.detail ?? "the client closed the stream"

@@ -1,6 +1,7 @@
 import APICore
 import APISupport
 import JSON
+import Providers
 import Storage
 import Telemetry
 
@@ -12,7 +13,8 @@ struct UsageColumn<Row>: Sendable {
         case optionalText(@Sendable (Row) -> String)
         case list(@Sendable (Row) -> [String])
         case count(@Sendable (Row) -> Int64)
-        case microUSD(@Sendable (Row) -> Int64)
+        case flag(@Sendable (Row) -> Bool)
+        case cost(@Sendable (Row) -> MicroUSD)
     }
 
     let name: String
@@ -29,7 +31,8 @@ struct UsageColumn<Row>: Sendable {
         case .optionalText: Schemas.nullable(Schemas.string)
         case .list: Schemas.list(of: Schemas.string)
         case .count: Schemas.integer
-        case .microUSD: Schemas.number
+        case .flag: Schemas.boolean
+        case .cost: Schemas.number
         }
     }
 
@@ -39,7 +42,8 @@ struct UsageColumn<Row>: Sendable {
         case .optionalText(let read): if read(row).isEmpty { json.null() } else { json.string(read(row)) }
         case .list(let read): json.array(of: read(row)) { $0.string($1) }
         case .count(let read): json.integer(read(row))
-        case .microUSD(let read): json.decimal(UInt64(clamping: read(row)), digits: 6)
+        case .flag(let read): json.bool(read(row))
+        case .cost(let read): json.dollars(read(row))
         }
     }
 
@@ -47,14 +51,23 @@ struct UsageColumn<Row>: Sendable {
         switch value {
         case .text(let read), .optionalText(let read): Self.escaped(read(row))
         case .list(let read): Self.escaped(read(row).joined(separator: ","))
-        case .count, .microUSD:
+        case .count, .flag, .cost:
             String(decoding: JSONWriter.document(capacity: 24) { write(row, to: &$0) }, as: UTF8.self)
         }
     }
 
-    /// Quotes as in RFC 4180, and keeps a spreadsheet from running the text as a formula.
+    /// Whether a spreadsheet would read the text as a number, a date, a time or a truth value.
+    private static func looksLikeValue(_ text: String) -> Bool {
+        let lowercase = text.lowercased()
+        if lowercase == "true" || lowercase == "false" { return true }
+        let parts = lowercase.utf8.split(separator: UInt8(ascii: "e"), maxSplits: 1, omittingEmptySubsequences: false)
+        return parts.allSatisfy { part in !part.isEmpty && part.allSatisfy { "0123456789.,:/+-".utf8.contains($0) } }
+    }
+
+    /// Quotes as in RFC 4180, and keeps a spreadsheet from running the text as a formula or converting it.
     private static func escaped(_ text: String) -> String {
-        let inert = text.utf8.first.map { "=+-@\t\r\n".utf8.contains($0) } == true ? "'" + text : text
+        let isFormula = text.utf8.first.map { "=+-@\t\r\n".utf8.contains($0) } == true
+        let inert = isFormula || looksLikeValue(text) ? "'" + text : text
         guard inert.utf8.contains(where: { "\",;\r\n".utf8.contains($0) }) else { return inert }
         return "\"" + inert.unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined() + "\""
     }
@@ -86,7 +99,14 @@ struct UsageTable<Row>: Sendable {
             .init("cached_input_tokens", .count { read($0).cachedInputTokens }),
             .init("cache_write_tokens", .count { read($0).cacheWriteTokens }),
             .init("reasoning_tokens", .count { read($0).reasoningTokens }),
-            .init("cost_usd", .microUSD { read($0).costMicroUSD }),
+            .init("cost_usd", .cost { MicroUSD(read($0).costMicroUSD, remainder: read($0).costRemainder) }),
+        ]
+    }
+
+    private static func audio(_ read: @escaping @Sendable (Row) -> UsageAmounts) -> [UsageColumn<Row>] {
+        [
+            .init("audio_input_tokens", .count { read($0).audioInputTokens }),
+            .init("audio_output_tokens", .count { read($0).audioOutputTokens }),
         ]
     }
 }
@@ -96,7 +116,15 @@ extension UsageTable<UsageGroup> {
         let counts: [UsageColumn<Row>] = [
             .init("calls", .count { $0.calls }), .init("failed_calls", .count { $0.failedCalls }),
         ]
-        return Self(columns: counts + amounts { $0.amounts })
+        let accuracy: [UsageColumn<Row>] = [
+            .init("estimated_calls", .count { $0.amounts.estimatedCalls }),
+            .init(
+                "estimated_cost_usd",
+                .cost { MicroUSD($0.amounts.estimatedMicroUSD, remainder: $0.amounts.estimatedRemainder) }),
+            .init("unpriced_calls", .count { $0.amounts.unpricedCalls }),
+        ]
+        let released = counts + amounts { $0.amounts }
+        return Self(columns: released + accuracy + audio { $0.amounts })
     }
 
     static func groups(by grouping: UsageGrouping) -> Self {
@@ -121,7 +149,14 @@ extension UsageTable<UsageCall> {
             .init("latency_ms", .count { $0.latencyMilliseconds }),
         ]
         // New columns go last, because programs may read the CSV form by position.
-        let version = UsageColumn<Row>("version", .optionalText { $0.series.version })
-        return Self(columns: attributes + amounts { $0.amounts } + [version])
+        let details: [UsageColumn<Row>] = [
+            .init("version", .optionalText { $0.series.version }),
+            .init("estimated", .flag { $0.amounts.estimatedCalls > 0 }),
+            .init("priced", .flag { $0.amounts.unpricedCalls == 0 }),
+            .init("service_tier", .optionalText { $0.serviceTier }),
+            .init("provider_request_id", .optionalText { $0.providerRequestID }),
+        ]
+        let released = attributes + amounts { $0.amounts }
+        return Self(columns: released + details + audio { $0.amounts })
     }
 }

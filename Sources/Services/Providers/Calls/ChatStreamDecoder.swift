@@ -21,8 +21,10 @@ public struct ChatStreamDecoder: Sendable {
     /// The calls for which no argument text has arrived.
     private var callsWithoutArguments: [Int] = []
     private var hasContent = false
-    /// The last counts that the provider has reported.
-    private(set) var usage: TokenUsage?
+    private(set) var responseID: String?
+    private var meter = StreamMeter()
+    /// A failure whose second message has not arrived yet; see `WireStream.splitsFailures`.
+    private(set) var pendingFailure: ProviderFailure?
     private var finish = FinishReason.missing
     /// The end mark has come, or the body was one whole answer.
     private var hasEnded = false
@@ -43,9 +45,16 @@ public struct ChatStreamDecoder: Sendable {
     }
 
     /// Whether the dialect's own end has come: the rest of the body need not be waited for.
-    public var isComplete: Bool { hasEnded || stream.isComplete }
+    public var isComplete: Bool { hasEnded || stream.isComplete && pendingFailure == nil }
 
     var hasHiddenOutput: Bool { stream.hasHiddenOutput }
+
+    /// The provider's final counts, or an estimate from all that has arrived.
+    var usage: TokenUsage {
+        var usage = meter.usage(encryptedBytes: stream.encryptedBytes)
+        usage.tier = usage.tier ?? stream.tier
+        return usage
+    }
 
     /// The events that these bytes complete.
     /// - Throws: for an error inside the stream, for what is not in the dialect, and past a limit. The stream is over then.
@@ -71,6 +80,7 @@ public struct ChatStreamDecoder: Sendable {
         {
             try read(message, into: &events)
         }
+        if let pendingFailure { throw pendingFailure }
         // After an emulated stop, the rest was read only for the token counts at its end.
         if stops.hasStopped { return stops.filter(events) }
         guard isComplete || stream.hasFinished else {
@@ -98,7 +108,8 @@ public struct ChatStreamDecoder: Sendable {
 
     private mutating func read(_ message: [UInt8], into events: inout [ChatEvent]) throws(ProviderFailure) {
         guard !message.isEmpty else { return }
-        if let text = repeated.text(of: message) {
+        if pendingFailure == nil, let text = repeated.text(of: message) {
+            meter.add(text: text)
             events.append(.text(text))
             if isForwarded { events.append(.original(message)) }
             return
@@ -110,11 +121,21 @@ public struct ChatStreamDecoder: Sendable {
         guard let json = JSONValue.read(message) else {
             throw .retryable(.malformedResponse, "a message of the stream is not JSON")
         }
-        if let error = ProviderFailure(inBand: json, keys: provider.keys, limits: limits) {
-            throw error
+        let error = ProviderFailure(inBand: json, keys: provider.keys + provider.access.secretHeaders, limits: limits)
+        // A server that cannot stream sends the whole response as one document.
+        guard let received = messages.isDocument ? provider.dialect.wire.completion(json)?.events : stream.receive(json) else {
+            throw error ?? .retryable(.malformedResponse, "the response does not match the provider's dialect")
         }
+        if !hasModel, responseID == nil { responseID = json.responseID }
+        meter.add(received, isError: error != nil)
+        if let pendingFailure { throw error ?? pendingFailure }
+        if stream.splitsFailures, !messages.isDocument {
+            pendingFailure = incompleteFailure(error, received)
+            if pendingFailure != nil { return }
+        }
+        if let error { throw error }
         let count = events.count
-        for event in messages.isDocument ? try document(json) : stream.receive(json) {
+        for event in received {
             if case .model(let name) = event {
                 guard !hasModel, !name.isEmpty else { continue }
             } else if !hasModel {
@@ -130,12 +151,11 @@ public struct ChatStreamDecoder: Sendable {
 
     private static let endMark = Array("[DONE]".utf8)
 
-    /// A server that knows no streams has sent the whole answer.
-    private func document(_ json: JSONValue) throws(ProviderFailure) -> [ChatEvent] {
-        guard let completion = provider.dialect.wire.completion(json) else {
-            throw .retryable(.malformedResponse, "the response does not match the provider's dialect")
-        }
-        return completion.events
+    /// Returns the failure of a message that lacks the cause, or the token counts of output that has begun.
+    private func incompleteFailure(_ error: ProviderFailure?, _ events: [ChatEvent]) -> ProviderFailure? {
+        if let error { return !stream.hasFinished && (hasContent || stream.hasHiddenOutput) ? error : nil }
+        guard case .finish(let reason)? = events.last, reason != .missing else { return nil }
+        return ProviderFailure(reason, hasContent: true, mayBeEmpty: mayBeEmpty)
     }
 
     private mutating func noted(_ event: ChatEvent, in message: [UInt8]) throws(ProviderFailure) -> ChatEvent {
@@ -155,8 +175,7 @@ public struct ChatStreamDecoder: Sendable {
         case .finish(let reason):
             finish = reason
             if let failure = ProviderFailure(reason, hasContent: true, mayBeEmpty: mayBeEmpty) { throw failure }
-        case .usage(let counts): usage = counts
-        case .text, .reasoning, .refusal, .model, .original: break
+        case .text, .reasoning, .refusal, .model, .usage, .original: break
         }
         return event
     }

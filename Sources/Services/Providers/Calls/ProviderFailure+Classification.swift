@@ -31,7 +31,8 @@ extension ProviderFailure {
     init(_ reply: EgressReply, keys: [ProviderKey], limits: ProviderLimits, now: Date) {
         let error = VendorError(reply.body, keys: keys, limits: limits)
         let wait = RetryAfter.parse(reply.head.headers, error, now: now, limits: limits)
-        self.init(status: reply.status, error, retryAfter: wait)
+        let awsStatus = reply.head.headers["x-amzn-errortype"].flatMap(VendorError.status(ofAWSException:))
+        self.init(status: awsStatus ?? error.originalStatus ?? reply.status, error, retryAfter: wait)
     }
 
     /// What an error inside a response with status 200 means: what it would with the status that it names.
@@ -43,10 +44,14 @@ extension ProviderFailure {
             case .requestSize: 413
             case .unservable, .contextLength, .contentPolicy: 400
             case .modelUnavailable: 404
-            case nil: 500
+            case nil: error.impliedStatus ?? 500
             }
         let wait = error.retryAfter.flatMap { RetryAfter.duration($0, limits) }
-        self.init(status: error.status ?? status, error, retryAfter: wait)
+        if error.status == nil, status == 400, error.meaning(status: nil) == nil {
+            self = .refused(.invalid, error.message)
+        } else {
+            self.init(status: error.status ?? status, error, retryAfter: wait)
+        }
     }
 
     /// Providers agree on little: the status decides, but where a vendor's words say more. The four meanings of 429
@@ -55,6 +60,7 @@ extension ProviderFailure {
         let text = error.message
         switch (status, error.meaning(status: status)) {
         case (_, .accountExhausted): self = .credential(.exhausted, text)
+        case (401...403, _) where error.isMissingPermission: self = .refused(.permission, text)
         case (400..<500, .modelUnavailable): self = .unknownModel("status \(status): \(text)")
         case (413, _), (400, .requestSize): self = .refused(.requestSize, text)
         case (429, _) where text.hasPrefix("Request too large"): self = .refused(.accountLimit, text)
@@ -76,8 +82,8 @@ extension ProviderFailure {
             self = .refused(.accountLimit, text)
         case (403, _): self = .credential(.forbidden, text)
         case (404, _), (410, _): self = .unknownModel("status \(status): \(text)")
-        // Timeout, conflict, too early, and a call that was given up at the other end.
-        case (408, _), (409, _), (425, _), (499, _), (500..., _):
+        // Timeout, conflict, a model's failure at Bedrock, too early, and a call that was given up at the other end.
+        case (408, _), (409, _), (424, _), (425, _), (499, _), (500..., _):
             self = .retryable(.serverError(status: status), text)
         case (400..<500, _): self = .refused(.invalid, "status \(status): \(text)")
         // A redirect that was not followed, or an interim status that should not end a response.

@@ -25,7 +25,7 @@ public enum RetryableCause: Sendable, Hashable {
     case serverError(status: Int)
     /// An answer that is not in the dialect.
     case malformedResponse
-    /// The model had nothing to say. Another one may have.
+    /// The model did not finish its response. Another one may.
     case emptyAnswer
     case tooLarge
     /// The limit on output tokens was used up before the first word.
@@ -44,6 +44,8 @@ public enum LimitKind: String, Sendable, Hashable {
     case concurrency
     /// The provider has no room for anybody.
     case capacity
+    /// The limit applies to this request only, so the model is not paused.
+    case request
 }
 
 public enum CredentialProblem: Sendable, Hashable {
@@ -69,6 +71,8 @@ public enum RefusalCause: String, Sendable, Hashable {
     case unsupported
     /// The request is larger than this account may send at once, or names something that it may not use. That says nothing about other providers.
     case accountLimit
+    /// The cloud platform's access policy does not allow this call. The key may work for other models or actions.
+    case permission
 }
 
 extension ProviderFailure {
@@ -118,6 +122,7 @@ extension ProviderFailure {
             case .contentPolicy: "content_policy"
             case .unsupported: "unsupported"
             case .accountLimit: "account_limit"
+            case .permission: "permission_denied"
             }
         case .unknownModel: "unknown_model"
         case .denied: "denied"
@@ -129,11 +134,22 @@ extension ProviderFailure {
     public static let kinds: [String] = [
         "account_limit", "cancelled", "connect", "connection_lost", "content_policy", "context_length",
         "credential_exhausted", "credential_forbidden", "credential_rejected", "cut_answer", "denied", "empty_answer",
-        "invalid_request", "limited_capacity", "limited_concurrency", "limited_rate", "malformed_response",
-        "overloaded", "partial_answer", "request_too_large", "resolution", "server_error", "timeout_connect",
-        "timeout_first_byte",
+        "invalid_request", "limited_capacity", "limited_concurrency", "limited_rate", "limited_request",
+        "malformed_response", "overloaded", "partial_answer", "permission_denied", "request_too_large", "resolution",
+        "server_error", "timeout_connect", "timeout_first_byte",
         "timeout_idle", "timeout_resolve", "timeout_total", "tls", "too_large", "unknown_model", "unsupported",
     ]
+
+    /// The text that a caller may see. Those of transport errors name internal hosts, and vendors quote a part of
+    /// a key that they reject.
+    public var publicDetail: String? {
+        switch self {
+        case .retryable(.resolution, _), .retryable(.connect, _), .retryable(.tls, _), .retryable(.connectionLost, _),
+            .credential(.rejected, _), .denied, .cancelled:
+            nil
+        case .retryable, .limited, .credential, .refused, .unknownModel: detail
+        }
+    }
 
     /// One line for a person.
     public var detail: String {

@@ -28,13 +28,50 @@ extension ProviderCheck {
         } else if settings.longPromptTokens != nil || input != nil || output != nil {
             report("long_prompt_tokens", "and both long_prompt prices must be set together")
         }
+        price.isKnown = settings.inputUSDPerMillionTokens != nil
+        price.audioInputPerMillionTokens = checkedAmount(.audioInput)
+        price.audioOutputPerMillionTokens = checkedAmount(.audioOutput)
+        for fields in TierFields.all { price.tiers[fields.tier] = checkedTierPrices(fields) }
+        let regionalFactor = checkedFactor(.regionalPriceFactor)
+        price.factor = checkedFactor(.priceFactor) * (settings.hasRegionalEndpoint ? regionalFactor : 1)
+        price.usInferenceFactor = checkedFactor(.usInferencePriceFactor)
         return price
+    }
+
+    private mutating func checkedTierPrices(_ fields: TierFields) -> ProviderPrice.Tier? {
+        let input = checkedAmount(fields.input)
+        let output = checkedAmount(fields.output)
+        let cached = checkedAmount(fields.cachedInput)
+        if let input, let output {
+            return ProviderPrice.Tier(
+                inputPerMillionTokens: input, outputPerMillionTokens: output, cachedInputPerMillionTokens: cached)
+        }
+        if input != nil || output != nil || cached != nil {
+            report(fields.input.rawValue, "and \(fields.output.rawValue) must be set together")
+        }
+        return nil
+    }
+
+    private mutating func checkedFactor(_ key: PriceList.Key) -> Double {
+        let factor = settings.additionalPrices[key] ?? 1
+        if !PriceList.validFactors.contains(factor) { report(key.rawValue, "must be 0.01 to 100") }
+        return factor
+    }
+
+    private mutating func checkedAmount(_ key: PriceList.Key) -> MicroUSD? {
+        guard let dollars = settings.additionalPrices[key] else { return nil }
+        return checkedAmount(key.rawValue, dollars)
     }
 
     /// Without a price of its own, embedding costs as much as chat input.
     mutating func checkedEmbeddingPrice(chat: ProviderPrice) -> ProviderPrice {
         let own = settings.embeddingUSDPerMillionTokens.map { checkedAmount("embedding_usd_per_million_tokens", $0) }
-        return ProviderPrice(inputPerMillionTokens: own ?? chat.inputPerMillionTokens, outputPerMillionTokens: .zero)
+        var price = ProviderPrice(
+            inputPerMillionTokens: own ?? chat.inputPerMillionTokens, outputPerMillionTokens: .zero)
+        price.isKnown = own != nil || chat.isKnown
+        price.isBorrowed = own == nil && chat.inputPerMillionTokens > .zero
+        price.factor = settings.additionalPrices[.priceFactor] ?? 1
+        return price
     }
 
     private mutating func checkedAmount(_ field: String, _ dollars: Double?) -> MicroUSD {

@@ -14,8 +14,14 @@ extension AnthropicMessages {
             toolCalls: calls, model: answer["model"]?.stringValue ?? "",
             finish: answer["stop_reason"]?.stringValue.map(finish) ?? .missing,
             usage: answer["usage"].flatMap { usage($0) })
+        if completion.finish == .missing, isBlockedByGuardrail(answer) { completion.finish = .contentFilter }
         if completion.finish == .contentFilter, !completion.hasContent { completion.refusal = refusal }
         return completion
+    }
+
+    /// A response that a Bedrock guardrail has replaced may have no stop reason.
+    fileprivate static func isBlockedByGuardrail(_ message: JSONValue) -> Bool {
+        message["amazon-bedrock-guardrailAction"] == "INTERVENED"
     }
 
     /// The vendor sends no text with a refusal.
@@ -29,7 +35,7 @@ extension AnthropicMessages {
         case "end_turn", "stop_sequence": .stop
         case "max_tokens", "model_context_window_exceeded": .length
         case "tool_use": .toolCalls
-        case "refusal": .contentFilter
+        case "refusal", "guardrail_intervened": .contentFilter
         default: .other(reason)
         }
     }
@@ -43,9 +49,13 @@ extension AnthropicMessages {
         var usage = TokenUsage(
             input: counts["input_tokens"]?.integer ?? earlierInput, output: output,
             cachedInput: counts["cache_read_input_tokens"]?.integer ?? earlier?.cachedInput,
+            reasoning: counts["output_tokens_details"]?["thinking_tokens"]?.integer ?? earlier?.reasoning,
             cacheWrite: counts["cache_creation_input_tokens"]?.positiveCount ?? earlier?.cacheWrite,
             longCacheWrite: counts["cache_creation"]?["ephemeral_1h_input_tokens"]?.positiveCount
                 ?? earlier?.longCacheWrite)
+        let tier = ServiceTier(counts["speed"]?.stringValue) ?? ServiceTier(counts["service_tier"]?.stringValue)
+        usage.tier = tier ?? earlier?.tier
+        usage.isUSInference = counts["inference_geo"]?.stringValue == "us" || earlier?.isUSInference == true
         usage.input += (usage.cachedInput ?? 0) + (usage.cacheWrite ?? 0)
         // A compaction is billed, but is not part of the counts above.
         let compactions = counts["iterations"]?.arrayValue?.filter { $0["type"] == "compaction" } ?? []
@@ -62,12 +72,18 @@ private struct AnthropicStream: WireStream {
     private(set) var isComplete = false
     private var hasContent = false
     private(set) var hasHiddenOutput = false
+    private(set) var encryptedBytes = 0
     /// Whether the open block calls a tool that the vendor runs itself.
     private var isVendorCall = false
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
-        let events = events(in: message)
+        var events = events(in: message)
         hasContent = hasContent || events.contains(where: \.isContent)
+        if !hasFinished, AnthropicMessages.isBlockedByGuardrail(message) {
+            hasFinished = true
+            if isComplete, !hasContent { events.append(.refusal(AnthropicMessages.refusal)) }
+            events.append(.finish(.contentFilter))
+        }
         return events
     }
 
@@ -100,6 +116,7 @@ private struct AnthropicStream: WireStream {
     private mutating func started(_ block: JSONValue?, at index: Int?) -> [ChatEvent] {
         guard let block else { return [] }
         if block["type"] != "text" { hasHiddenOutput = true }
+        if block["type"] == "redacted_thinking" { encryptedBytes += block["data"]?.stringValue?.utf8.count ?? 0 }
         isVendorCall = block["type"]?.stringValue?.hasSuffix("_tool_use") == true
         if block["type"] == "tool_use" {
             let id = block["id"]?.stringValue
@@ -114,6 +131,8 @@ private struct AnthropicStream: WireStream {
     private mutating func added(_ delta: JSONValue?, at index: Int?) -> [ChatEvent] {
         if let text = delta?["text"]?.stringValue { return [.text(text)] }
         if let thought = delta?["thinking"]?.stringValue { return [.reasoning(thought)] }
+        // The signature holds all of the reasoning, of which the text is at most a summary.
+        encryptedBytes += delta?["signature"]?.stringValue?.utf8.count ?? 0
         if let json = delta?["partial_json"]?.stringValue, !json.isEmpty, !isVendorCall {
             return [.toolCall(index: calls.number(index: index, id: nil), id: nil, name: nil, arguments: json)]
         }

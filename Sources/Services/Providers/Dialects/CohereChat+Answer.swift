@@ -31,16 +31,19 @@ extension CohereChat {
         switch reason {
         case "COMPLETE", "STOP_SEQUENCE": .stop
         case "MAX_TOKENS": .length
+        case "ERROR_TOXIC": .contentFilter
         case "TOOL_CALL": .toolCalls
         default: .other(reason)
         }
     }
 
+    /// `tokens` and `cached_tokens` include the vendor's own prompt template, which is not billed.
     fileprivate static func usage(_ counts: JSONValue?) -> TokenUsage? {
-        guard let tokens = counts?["tokens"] ?? counts?["billed_units"], case .object = tokens else { return nil }
+        guard let tokens = counts?["billed_units"] ?? counts?["tokens"], case .object = tokens else { return nil }
         return TokenUsage(
             input: tokens["input_tokens"]?.integer ?? 0, output: tokens["output_tokens"]?.integer ?? 0,
-            cachedInput: counts?["cached_tokens"]?.integer)
+            cachedInput: counts?["billed_units"] == nil ? counts?["cached_tokens"]?.integer : nil,
+            reasoning: counts?["tokens"]?["reasoning_tokens"]?.integer)
     }
 }
 

@@ -24,7 +24,9 @@ extension GeminiContent {
         switch reason {
         case "STOP": .stop
         case "MAX_TOKENS": .length
-        case "SAFETY", "RECITATION", "BLOCKLIST", "PROHIBITED_CONTENT", "SPII", "IMAGE_SAFETY": .contentFilter
+        case "SAFETY", "RECITATION", "BLOCKLIST", "PROHIBITED_CONTENT", "SPII", "IMAGE_SAFETY",
+            "IMAGE_PROHIBITED_CONTENT", "IMAGE_RECITATION", "MODEL_ARMOR":
+            .contentFilter
         default: .other(reason)
         }
     }
@@ -33,10 +35,16 @@ extension GeminiContent {
     fileprivate static func usage(_ counts: JSONValue) -> TokenUsage? {
         guard let input = counts["promptTokenCount"]?.integer else { return nil }
         let thoughts = counts["thoughtsTokenCount"]?.integer
+        func audio(_ member: String) -> Int {
+            counts[member]?.arrayValue?.first { $0["modality"] == "AUDIO" }?["tokenCount"]?.positiveCount ?? 0
+        }
+        let tier = counts["trafficType"] ?? counts["serviceTier"]
         let answer = TokenUsage(
             input: input, output: counts["candidatesTokenCount"]?.integer ?? 0,
-            cachedInput: counts["cachedContentTokenCount"]?.integer, reasoning: thoughts)
-        return answer + TokenUsage(input: 0, output: thoughts ?? 0)
+            cachedInput: counts["cachedContentTokenCount"]?.integer, reasoning: thoughts,
+            audioInput: audio("promptTokensDetails") - audio("cacheTokensDetails"),
+            audioOutput: audio("candidatesTokensDetails"), tier: ServiceTier(tier?.stringValue))
+        return answer + TokenUsage(input: counts["toolUsePromptTokenCount"]?.integer ?? 0, output: thoughts ?? 0)
     }
 }
 
@@ -46,6 +54,7 @@ private struct GeminiStream: WireStream {
     private var calls = ToolCallNumbers()
     private var hasCalls = false
     private(set) var hasFinished = false
+    private(set) var encryptedBytes = 0
     let isComplete = false
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
@@ -53,6 +62,7 @@ private struct GeminiStream: WireStream {
         if let model = message["modelVersion"]?.stringValue { events.append(.model(model)) }
         let candidate = message["candidates"]?[0]
         for part in candidate?["content"]?["parts"]?.arrayValue ?? [] {
+            encryptedBytes += part["thoughtSignature"]?.stringValue?.utf8.count ?? 0
             if let call = part["functionCall"] {
                 hasCalls = true
                 let signature = part["thoughtSignature"]?.stringValue

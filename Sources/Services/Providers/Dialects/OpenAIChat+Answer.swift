@@ -4,7 +4,7 @@ import JSON
 /// or under `x_groq`; reasoning under `reasoning_content`, `reasoning` or among the parts.
 extension OpenAIChat {
     static func completion(_ answer: JSONValue) -> ChatCompletion? {
-        guard let choice = answer["choices"]?[0], let message = choice["message"], case .object = message else {
+        guard let choice = answer["choices"]?[0], let message = message(in: choice), case .object = message else {
             return nil
         }
         let calls = (message["tool_calls"]?.arrayValue ?? []).map { call in
@@ -19,6 +19,13 @@ extension OpenAIChat {
             usage: usage(in: answer))
         completion.refusal = refusal(message)
         return completion
+    }
+
+    /// A choice of the legacy Completions API has only a text.
+    fileprivate static func message(in choice: JSONValue) -> JSONValue? {
+        if let message = choice["message"] { return message }
+        guard let text = choice["text"] else { return nil }
+        return ["content": text]
     }
 
     static func refusal(_ message: JSONValue) -> String? {
@@ -54,7 +61,8 @@ extension OpenAIChat {
         case "stop", "eos", "eos_token", "end", "end_turn", "stop_sequence", "complete", "completed": .stop
         case "": .missing
         case "length", "model_length", "max_tokens", "model_context_window_exceeded": .length
-        case "content_filter", "sensitive", "safety", "refusal": .contentFilter
+        case "content_filter", "sensitive", "safety", "refusal", "content_filtered", "guardrail_intervened":
+            .contentFilter
         case "tool_calls", "tool_call", "tool_use", "function_call": .toolCalls
         default: .other(reason)
         }
@@ -66,12 +74,17 @@ extension OpenAIChat {
         let input = counts["prompt_tokens"]?.integer
         let output = counts["completion_tokens"]?.integer
         guard input != nil || output != nil || counts["total_tokens"] != nil else { return nil }
-        let reasoning = counts["completion_tokens_details"]?["reasoning_tokens"]?.integer
+        let inputDetails = counts["prompt_tokens_details"]
+        let outputDetails = counts["completion_tokens_details"]
+        let otherCached = counts["prompt_cache_hit_tokens"] ?? counts["cached_tokens"]
+        let written = inputDetails?["cache_write_tokens"] ?? counts["cache_creation_input_tokens"]
         var usage = TokenUsage(
             input: input ?? 0, output: output ?? 0,
-            cachedInput: counts["prompt_tokens_details"]?["cached_tokens"]?.integer
-                ?? counts["prompt_cache_hit_tokens"]?.integer,
-            reasoning: reasoning, cacheWrite: counts["prompt_tokens_details"]?["cache_write_tokens"]?.positiveCount)
+            cachedInput: inputDetails?["cached_tokens"]?.integer ?? otherCached?.integer,
+            reasoning: outputDetails?["reasoning_tokens"]?.integer ?? counts["reasoning_tokens"]?.integer,
+            cacheWrite: written?.positiveCount, audioInput: inputDetails?["audio_tokens"]?.integer,
+            audioOutput: outputDetails?["audio_tokens"]?.integer,
+            tier: ServiceTier(answer["service_tier"]?.stringValue))
         // Some count reasoning beside the output instead of in it; their total tells.
         let whole = usage + TokenUsage(input: 0, output: usage.reasoning ?? 0)
         if let total = counts["total_tokens"]?.integer, whole.output > usage.output,
@@ -87,14 +100,16 @@ extension OpenAIChat {
 struct OpenAIChatStream: WireStream {
     private var calls = ToolCallNumbers()
     private(set) var hasFinished = false
+    private(set) var tier: ServiceTier?
     /// Counts may follow the reason; only `[DONE]` says that nothing does.
     let isComplete = false
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
         var events: [ChatEvent] = []
         if let model = message["model"]?.stringValue { events.append(.model(model)) }
+        if let name = message["service_tier"]?.stringValue { tier = ServiceTier(name) }
         if let choice = message["choices"]?[0] {
-            if let delta = choice["delta"] ?? choice["message"] { add(delta, to: &events) }
+            if let delta = choice["delta"] ?? OpenAIChat.message(in: choice) { add(delta, to: &events) }
             if let reason = choice["finish_reason"]?.stringValue, !reason.isEmpty {
                 hasFinished = true
                 events.append(.finish(OpenAIChat.finish(reason)))

@@ -5,7 +5,8 @@ extension OpenAIResponses {
         guard response["output"]?.arrayValue != nil else { return nil }
         var stream = ResponsesStream()
         var completion = ChatCompletion()
-        for event in stream.finish(response, status: response["status"]?.stringValue) { completion.append(event) }
+        let status = response["object"] == "response.compaction" ? "completed" : response["status"]?.stringValue
+        for event in stream.finish(response, status: status) { completion.append(event) }
         return completion
     }
 
@@ -25,6 +26,9 @@ private struct ResponsesStream: WireStream {
     private var reasoning: JSONValue?
     private(set) var hasFinished = false
     private(set) var hasHiddenOutput = false
+    private(set) var encryptedBytes = 0
+    private(set) var tier: ServiceTier?
+    let splitsFailures = true
 
     var isComplete: Bool { hasFinished }
 
@@ -35,7 +39,9 @@ private struct ResponsesStream: WireStream {
         let delta = message["delta"]?.stringValue ?? ""
         let event: ChatEvent
         switch message["type"]?.stringValue {
-        case "response.created": return [.model(response["model"]?.stringValue ?? "")]
+        case "response.created":
+            tier = ServiceTier(response["service_tier"]?.stringValue)
+            return [.model(response["model"]?.stringValue ?? "")]
         case "response.output_item.added":
             if item["type"] != "message" { hasHiddenOutput = true }
             return announce(item, at: index)
@@ -59,6 +65,7 @@ private struct ResponsesStream: WireStream {
 
     mutating func finish(_ response: JSONValue, status: String?) -> [ChatEvent] {
         hasFinished = true
+        if let name = response["service_tier"]?.stringValue { tier = ServiceTier(name) }
         var events: [ChatEvent] = [.model(response["model"]?.stringValue ?? "")]
         for (index, item) in (response["output"]?.arrayValue ?? []).enumerated().dropFirst(closedItems) {
             events += close(item, at: index)
@@ -69,7 +76,8 @@ private struct ResponsesStream: WireStream {
                 input: input, output: usage["output_tokens"]?.integer ?? 0,
                 cachedInput: details?["cached_tokens"]?.integer,
                 reasoning: usage["output_tokens_details"]?["reasoning_tokens"]?.integer,
-                cacheWrite: details?["cache_write_tokens"]?.positiveCount)
+                cacheWrite: details?["cache_write_tokens"]?.positiveCount,
+                longCacheWrite: details?["cache_write_tokens_details"]?["ttl_12h_tokens"]?.positiveCount, tier: tier)
             events.append(.usage(counts))
         }
         let reason: FinishReason =
@@ -97,6 +105,7 @@ private struct ResponsesStream: WireStream {
         var events = announce(item, at: index)
         let isReasoning = item["type"] == "reasoning"
         if isReasoning { reasoning = item }
+        encryptedBytes += item["encrypted_content"]?.stringValue?.utf8.count ?? 0
         guard reportedItems.insert(index).inserted else { return events }
         if announcedCalls.contains(index) {
             let arguments = (item["arguments"] ?? item["input"])?.asArguments ?? ""

@@ -33,10 +33,19 @@ protocol WireStream: Sendable {
     var isComplete: Bool { get }
     /// Whether the model has begun output that gives no event, such as hidden reasoning.
     var hasHiddenOutput: Bool { get }
+    /// The size of the encrypted reasoning that has arrived, in base64.
+    var encryptedBytes: Int { get }
+    /// The service tier, for a dialect that names it before the token counts.
+    var tier: ServiceTier? { get }
+    /// Whether the dialect reports a failure in two messages: one with the error and one with the token counts.
+    var splitsFailures: Bool { get }
 }
 
 extension WireStream {
     var hasHiddenOutput: Bool { false }
+    var encryptedBytes: Int { 0 }
+    var tier: ServiceTier? { nil }
+    var splitsFailures: Bool { false }
 }
 
 extension WireDialect {

@@ -4,11 +4,6 @@ import JSON
 
 /// Converts the binary stream of the Bedrock runtime to the server-sent events that Anthropic's own API sends.
 struct BedrockStream: Sendable {
-    /// Anthropic's type and the HTTP status for each exception that is not a server error.
-    private static let exceptions: [String: (type: String, status: Int)] = [
-        "throttlingexception": ("rate_limit_error", 429), "validationexception": ("invalid_request_error", 400),
-    ]
-
     private var frames: AWSEventStream
 
     /// Returns nil for a provider that streams text.
@@ -42,11 +37,12 @@ struct BedrockStream: Sendable {
     private static func event(in message: AWSEventStream.Message) throws(AWSEventStream.Failure) -> JSONValue? {
         let payload = JSONValue.read(message.payload)
         if let name = message.headers[":exception-type"] ?? message.headers[":error-code"] {
-            let (type, status) = exceptions[name.lowercased()] ?? ("api_error", 500)
-            let text = payload?["message"]?.stringValue ?? message.headers[":error-message"] ?? name
-            return [
-                "type": "error", "error": ["type": .string(type), "message": .string(text), "code": .whole(status)],
-            ]
+            // A `modelStreamErrorException` passes on the error of the model.
+            let original = payload?["originalStatusCode"]?.integer
+            let status = VendorError.status(ofAWSException: name) ?? original ?? 500
+            let stated = payload?["originalMessage"]?.stringValue ?? payload?["message"]?.stringValue
+            let text = stated ?? message.headers[":error-message"] ?? name
+            return ["type": "error", "error": ["message": .string(text), "code": .whole(status)]]
         }
         guard message.headers[":event-type"] == "chunk" else { return nil }
         guard let encoded = payload?["bytes"]?.stringValue, let data = Data(base64Encoded: encoded),

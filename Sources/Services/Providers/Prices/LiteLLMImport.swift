@@ -14,6 +14,10 @@ public struct LiteLLMImport: Sendable {
 
     private static let input = "input_cost_per_token"
     private static let output = "output_cost_per_token"
+    private static let regionalFactors = [
+        "regional_endpoint_uplift_multiplier", "regional_processing_uplift_multiplier_eu",
+        "regional_processing_uplift_multiplier_us",
+    ]
 
     public private(set) var prices = PriceList()
     /// The names of the entries that were not imported.
@@ -67,6 +71,23 @@ public struct LiteLLMImport: Sendable {
         entry[.cachedInputUSDPerMillionTokens] = try price("cache_read_input_token_cost") ?? cacheHit
         entry[.cacheWriteUSDPerMillionTokens] = try price("cache_creation_input_token_cost")
         entry[.longCacheWriteUSDPerMillionTokens] = try price("cache_creation_input_token_cost_above_1hr")
+        entry[.audioInput] = try price("input_cost_per_audio_token")
+        entry[.audioOutput] = try price("output_cost_per_audio_token")
+        entry[.regionalPriceFactor] = regionalFactors.compactMap { factor(model[$0]) }.max()
+        entry[.usInferencePriceFactor] = factor(model["provider_specific_entry"]?["us"])
+        if let fast = factor(model["provider_specific_entry"]?["fast"]) {
+            entry[.fastInput] = try dollars(.number(inputPrice * fast / 1e6))
+            entry[.fastOutput] = try dollars(.number(outputPrice * fast / 1e6))
+        }
+        for fields in TierFields.all {
+            let suffix = "_" + fields.tier.rawValue
+            guard let tierInput = try price(input + suffix), let tierOutput = try price(output + suffix) else {
+                continue
+            }
+            entry[fields.input] = tierInput
+            entry[fields.output] = tierOutput
+            entry[fields.cachedInput] = try price("cache_read_input_token_cost" + suffix)
+        }
 
         let listed = tiers.dropFirst().map {
             Tier(tokens: $0["range"]?[0]?.numberValue, input: $0[input], output: $0[output])
@@ -99,6 +120,10 @@ public struct LiteLLMImport: Sendable {
             let tokens = size.hasSuffix("k") ? Double(size.dropLast()).map { $0 * 1_000 } : Double(size)
             return Tier(tokens: tokens, input: field.value, output: model["\(output)_above_\(size)\(suffix)"])
         }
+    }
+
+    private static func factor(_ value: JSONValue?) -> Double? {
+        value?.numberValue.flatMap { PriceList.validFactors.contains($0) ? $0 : nil }
     }
 
     /// Converts dollars per token to dollars per million tokens, rounded to a millionth of a dollar.

@@ -27,7 +27,10 @@ public struct PriceList: Sendable {
         ]
     }
 
-    private static let keys = chatFields.map(\.key) + [.longPromptTokens, .embeddingUSDPerMillionTokens]
+    private static let basicKeys = chatFields.map(\.key) + [.longPromptTokens, .embeddingUSDPerMillionTokens]
+    private static let keys = basicKeys + additionalKeys
+    /// Earlier releases reject unknown fields in `prices`, and ignore this member of the file.
+    private static let additionalMember = "additional_prices"
 
     /// LiteLLM's names for the platforms and catalogue providers that it names differently.
     private static let vendors = [
@@ -48,7 +51,9 @@ public struct PriceList: Sendable {
             throw PriceListError(description: "has no prices field; create it with amas providers import-prices")
         }
         importedChecksum = json["checksum"]?.stringValue
-        for model in models.members {
+        var members = models.members
+        if case .object(let additional)? = json[Self.additionalMember] { members += additional.members }
+        for model in members {
             guard case .object(let fields) = model.value else {
                 throw PriceListError(description: "\(model.name) must be an object")
             }
@@ -58,7 +63,8 @@ public struct PriceList: Sendable {
                 }
                 let range = Self.range(of: key)
                 guard let value = field.value.numberValue, range.contains(value) else {
-                    let bounds = "\(Int(range.lowerBound)) to \(Int(range.upperBound))"
+                    let lowest = range == Self.validFactors ? "\(range.lowerBound)" : "\(Int(range.lowerBound))"
+                    let bounds = "\(lowest) to \(Int(range.upperBound))"
                     throw PriceListError(description: "\(model.name): \(field.name) must be \(bounds)")
                 }
                 entries[model.name, default: [:]][key] = value
@@ -69,12 +75,14 @@ public struct PriceList: Sendable {
     public var count: Int { entries.count }
 
     /// Whether a list that was read differs from what the importer wrote.
-    public var isEdited: Bool { importedChecksum != Self.checksum(of: lines) }
+    public var isEdited: Bool { importedChecksum != Self.checksum(of: lines(Self.keys)) }
 
     /// One model per line, in a stable order, so that two imports can be compared with `diff`.
     public var text: String {
-        let lines = lines
-        return "{\"checksum\": \"\(Self.checksum(of: lines))\", \"prices\": {\n\(lines)\n}}"
+        let additional = lines(Self.additionalKeys)
+        let rest = additional.isEmpty ? "" : ", \"\(Self.additionalMember)\": {\n\(additional)\n}"
+        let checksum = Self.checksum(of: lines(Self.keys))
+        return "{\"checksum\": \"\(checksum)\", \"prices\": {\n\(lines(Self.basicKeys))\n}\(rest)}"
     }
 
     /// Keeps a model that has left the source list from becoming free. Returns the number of entries added.
@@ -84,19 +92,22 @@ public struct PriceList: Sendable {
         return count - before
     }
 
-    private var lines: String {
+    private func lines(_ keys: [Key]) -> String {
         func written(_ value: JSONValue) -> String { String(decoding: value.written(), as: UTF8.self) }
-        return entries.sorted { $0.key < $1.key }.map { name, entry in
-            let fields = Self.keys.compactMap { key in
+        return entries.sorted { $0.key < $1.key }.compactMap { name, entry -> String? in
+            let fields = keys.compactMap { key in
                 entry[key].map { JSONObject.Member(name: key.rawValue, value: .number($0)) }
             }
-            return "\(written(.string(name))): \(written(.object(JSONObject(fields))))"
+            return fields.isEmpty ? nil : "\(written(.string(name))): \(written(.object(JSONObject(fields))))"
         }.joined(separator: ",\n")
     }
 
     private static func checksum(of text: String) -> String { Hexadecimal.text(Digest.sha256(Array(text.utf8))) }
 
-    static func range(of key: Key) -> ClosedRange<Double> { key == .longPromptTokens ? validTokens : validDollars }
+    static func range(of key: Key) -> ClosedRange<Double> {
+        if factorKeys.contains(key) { return validFactors }
+        return key == .longPromptTokens ? validTokens : validDollars
+    }
 
     static func document(_ bytes: [UInt8]) throws(PriceListError) -> JSONObject {
         let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
@@ -133,6 +144,9 @@ public struct PriceList: Sendable {
         }
         guard let entry, settings.inputUSDPerMillionTokens == nil else { return }
         for (key, path) in Self.chatFields where settings[keyPath: path] == nil { settings[keyPath: path] = entry[key] }
+        for key in Self.additionalKeys where settings.additionalPrices[key] == nil {
+            settings.additionalPrices[key] = entry[key]
+        }
         if settings.longPromptTokens == nil { settings.longPromptTokens = entry[.longPromptTokens].map { Int($0) } }
     }
 }

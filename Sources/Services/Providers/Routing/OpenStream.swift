@@ -13,12 +13,19 @@ final class OpenStream: Sendable {
     /// Nil unless the call is traced.
     let span = Mutex<ResponseSpan?>(nil)
     private let body: EgressBody
+    private let headers: ResponseHeaders
     private let state: Mutex<State>
 
-    private init(_ body: EgressBody, _ decoder: ChatStreamDecoder, _ events: [ChatEvent]) {
+    private init(_ body: EgressBody, _ headers: ResponseHeaders, _ decoder: ChatStreamDecoder, _ events: [ChatEvent]) {
         self.body = body
+        self.headers = headers
         hasOriginalMessages = events.contains { if case .original = $0 { true } else { false } }
         state = Mutex(State(decoder: decoder, events: events))
+    }
+
+    /// Returns the provider's final counts, or an estimate from all that has arrived.
+    func usage(estimatedInput: Int) -> TokenUsage {
+        headers.addingTier(to: state.withLock { $0.decoder.usage }).withInput(estimatedAt: estimatedInput)
     }
 
     /// Waits for the first word. What a model thinks aloud is one: it may think for minutes, and whoever asked sees it.
@@ -38,9 +45,10 @@ final class OpenStream: Sendable {
         } catch {
             return ProviderCall.Answer(result: .failure(ProviderFailure(error)))
         }
+        let headers = ResponseHeaders(response.head.headers, of: provider)
         guard (200..<300).contains(response.status) else {
-
-            return await ProviderCall.Answer(result: .failure(failure(response, provider, key, limits)))
+            let rejection = await failure(response, provider, key, limits)
+            return ProviderCall.Answer(result: .failure(rejection), requestID: headers.requestID)
         }
         let decoder = ChatStreamDecoder(
             provider, mayBeEmpty: mayBeEmpty, stops: stops, isForwarded: isForwarded, limits: limits)
@@ -50,11 +58,16 @@ final class OpenStream: Sendable {
         return await withTaskGroup(of: ProviderCall.Answer<OpenStream>?.self) { group in
             group.addTask {
                 var decoder = decoder
+                let result: Result<OpenStream, ProviderFailure>
                 do throws(ProviderFailure) {
-                    return try await ProviderCall.Answer(result: .success(begin(body, &decoder)), wasAccepted: true)
+                    result = .success(try await begin(body, headers, &decoder))
                 } catch {
-                    return ProviderCall.Answer(result: .failure(error), usage: decoder.usage, wasAccepted: true)
+                    result = .failure(error)
                 }
+                var answer = ProviderCall.Answer(
+                    result: result, usage: decoder.usage, wasAccepted: true, requestID: decoder.responseID)
+                answer.add(headers)
+                return answer
             }
             group.addTask {
                 try? await Task.sleep(until: last, clock: .continuous)
@@ -66,19 +79,19 @@ final class OpenStream: Sendable {
             let interrupted = await group.next() ?? nil
             return ProviderCall.Answer(
                 result: .failure(.retryable(.timeout(.firstByte), "timed out (first token)")),
-                usage: interrupted?.usage, wasAccepted: true)
+                usage: interrupted?.usage, wasAccepted: true, requestID: interrupted?.requestID)
         }
     }
 
     private static func begin(
-        _ body: EgressBody, _ decoder: inout ChatStreamDecoder
+        _ body: EgressBody, _ headers: ResponseHeaders, _ decoder: inout ChatStreamDecoder
     ) async throws(ProviderFailure) -> OpenStream {
         var events: [ChatEvent] = []
         // The decoder says what is wrong with an answer that ends without a word.
         while !decoder.hasHiddenOutput, !events.contains(where: \.isWord), let more = try await next(body, &decoder) {
             events += more
         }
-        return OpenStream(body, decoder, events)
+        return OpenStream(body, headers, decoder, events)
     }
 
     /// What came since the last time, at least one event; nil at the end.
@@ -87,12 +100,15 @@ final class OpenStream: Sendable {
             defer { state.events = [] }
             return (state.decoder, state.events)
         }
+        // The decoder has the token counts of a stream that fails, too.
+        defer {
+            let advanced = decoder
+            state.withLock { $0.decoder = advanced }
+        }
         while waiting.isEmpty {
             guard let more = try await Self.next(body, &decoder) else { return nil }
             waiting = more
         }
-        let now = decoder
-        state.withLock { $0.decoder = now }
         return waiting
     }
 
@@ -106,7 +122,7 @@ final class OpenStream: Sendable {
             do throws(EgressError) {
                 piece = try await iterator.next()
             } catch {
-                throw ProviderFailure(error)
+                throw decoder.pendingFailure ?? ProviderFailure(error)
             }
         }
         if let piece { return try decoder.receive(piece) }

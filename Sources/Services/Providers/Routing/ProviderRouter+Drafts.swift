@@ -39,26 +39,23 @@ extension ProviderRouter {
         if !opened.wasAccepted, case .failure(let failure) = opened.result, failure.rejectsStreaming {
             return await ask(request, provider, key, deadlines)
         }
-        var completion = ChatCompletion()
+        var answer = ProviderCall.Answer(
+            result: opened.result.map { _ in ChatCompletion() }, usage: opened.usage, wasAccepted: opened.wasAccepted,
+            changes: opened.changes, requestID: opened.requestID)
+        guard case .success(let stream) = opened.result else { return answer }
         do throws(ProviderFailure) {
-            let stream = try opened.result.get()
+            var completion = ChatCompletion()
             while let events = try await stream.next() {
                 for event in events { completion.append(event) }
                 if !completion.text.isEmpty { drafts.update(completion.text, from: provider.id) }
             }
-            return ProviderCall.Answer(
-                result: .success(completion), usage: completion.usage, wasAccepted: true, changes: opened.changes)
+            answer.result = .success(completion)
         } catch {
             drafts.abandon(provider.id)
-            var usage = completion.usage ?? opened.usage
-            let bytes = completion.events.reduce(0) { $0 + $1.textBytes }
-            if bytes > 0 {
-                let estimate = TokenUsage(input: request.estimatedTokens, output: bytes / ChatRequest.bytesPerToken)
-                usage = usage?.raised(to: estimate) ?? estimate
-            }
-            return ProviderCall.Answer(
-                result: .failure(error), usage: usage, wasAccepted: opened.wasAccepted, changes: opened.changes)
+            answer.result = .failure(error)
         }
+        answer.usage = stream.usage(estimatedInput: request.estimatedTokens)
+        return answer
     }
 }
 

@@ -15,16 +15,9 @@ public final class RoutedStream: AsyncSequence, Sendable {
     public let changes: RequestChanges
     private let estimatedInput: Int
 
-    private struct State: Sendable {
-        var usage: TokenUsage?
-        var receivedBytes = 0
-        var hasEnded = false
-        var hasFinished = false
-    }
-
     private let stream: OpenStream
     private let span: ResponseSpan?
-    private let state = Mutex(State())
+    private let hasEnded = Atomic(false)
     private let end: @Sendable (ProviderGate.Ending, TokenUsage) -> Void
 
     init(
@@ -44,14 +37,8 @@ public final class RoutedStream: AsyncSequence, Sendable {
     /// Whether the events include the provider's own. They do not if it responded with one document.
     public var hasOriginalMessages: Bool { stream.hasOriginalMessages }
 
-    /// What is booked: the provider's counts, raised to an estimate if the response is incomplete or has none.
-    public var usage: TokenUsage {
-        state.withLock { state in
-            let estimate = TokenUsage(input: estimatedInput, output: state.receivedBytes / ChatRequest.bytesPerToken)
-            guard let reported = state.usage else { return estimate }
-            return state.hasFinished && reported.output > 1 ? reported : reported.raised(to: estimate)
-        }
-    }
+    /// The provider's final counts, or an estimate from all that has arrived.
+    public var usage: TokenUsage { stream.usage(estimatedInput: estimatedInput) }
 
     /// Books the call at what has arrived, unless it has ended already. No further events are returned.
     public func close() { settle(.succeeded) }
@@ -75,20 +62,13 @@ public final class RoutedStream: AsyncSequence, Sendable {
     /// Everything that has come since the last time, at least one event; nil at the end. For those who pass it on in one
     /// go, instead of iterating.
     public func events() async throws(ProviderFailure) -> [ChatEvent]? {
-        guard !state.withLock(\.hasEnded) else { return nil }
+        guard !hasEnded.load(ordering: .acquiring) else { return nil }
         do throws(ProviderFailure) {
             guard let events = try await stream.next() else {
                 settle(.succeeded)
                 return nil
             }
-            state.withLock { state in
-                for event in events {
-                    if case .usage(let usage) = event { state.usage = usage }
-                    if case .finish = event { state.hasFinished = true }
-                    state.receivedBytes += event.textBytes
-                    span?.record(event)
-                }
-            }
+            if let span { for event in events { span.record(event) } }
             return events
         } catch {
             settle(.failed(error))
@@ -98,12 +78,8 @@ public final class RoutedStream: AsyncSequence, Sendable {
 
     /// Once, whatever ends it. Who lets go of an answer that had begun says nothing against the provider.
     private func settle(_ ending: ProviderGate.Ending) {
-        let final: State? = state.withLock { state in
-            guard !state.hasEnded else { return nil }
-            state.hasEnded = true
-            return state
-        }
-        guard final != nil else { return }
+        guard !hasEnded.exchange(true, ordering: .acquiringAndReleasing) else { return }
+        let usage = usage
         span?.record(.usage(usage))
         if case .failed(let failure) = ending { span?.end(failure: failure) } else { span?.end(failure: nil) }
         end(ending, usage)

@@ -13,4 +13,11 @@ public struct UsageRecord: Sendable {
     public let cost: MicroUSD
     public let latency: Duration
     public var ended = WallTime.system()
+    /// Whether the token counts or one of the prices are not the provider's own.
+    public var isEstimate = false
+    /// Whether the call used tokens of a model that has no price.
+    public var isUnpriced = false
+    /// The provider's ID of the request, or else of its response.
+    public var requestID: String?
+    var prompt: UsageHistory.Prompt?
 }

@@ -20,6 +20,13 @@ extension JSONValue {
     /// A whole number that fits, nil for other values.
     var integer: Int? { integerValue.map(Int.init) }
 
+    /// The vendor's ID of the response that this document or stream message belongs to.
+    var responseID: String? {
+        let owner = self["response"] ?? self["message"]
+        let id = self["id"] ?? self["responseId"] ?? owner?["id"]
+        return ResponseHeaders.requestID(id?.stringValue)
+    }
+
     var positiveCount: Int? { integer.flatMap { $0 > 0 ? $0 : nil } }
 
     /// The arguments of a tool call as text, which some vendors send as an object.

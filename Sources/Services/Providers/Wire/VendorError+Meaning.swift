@@ -21,17 +21,22 @@ extension VendorError {
                     "team_model_access_denied",
                 ]
             case .unservable: []
-            case .contextLength: ["context_length_exceeded", "exceed_context_size_error", "1261"]
+            case .contextLength:
+                ["context_length_exceeded", "model_context_window_exceeded", "exceed_context_size_error", "1261"]
             case .requestSize: ["request_too_large"]
             case .contentPolicy:
                 [
                     "content_filter", "content_policy_violation", "data_inspection_failed", "datainspectionfailed",
-                    "1301",
+                    "1301", "bio_policy", "cyber_policy", "misalignment_policy_violation",
+                    "image_content_policy_violation",
                 ]
             case .rate: ["rate_limit_reached_error", "limit_requests", "throttling.allocationquota", "1303"]
             case .concurrency: ["in_flight_budget_exhausted", "1302"]
             case .capacity:
-                ["engine_overloaded_error", "overloaded_error", "capacity_exceeded", "queue_exceeded", "3505", "1305"]
+                [
+                    "engine_overloaded_error", "overloaded_error", "capacity_exceeded", "queue_exceeded", "3505",
+                    "1305", "server_is_overloaded", "slow_down", "no_capacity",
+                ]
             }
         }
 
@@ -60,13 +65,16 @@ extension VendorError {
                     "context length", "context window", "context size", "prompt is too long", "prompt too long",
                     "too many tokens", "input token count", "range of input length", "model token limit",
                     "input is too long", "context limit", "maximum prompt length", "maximum model length",
-                    "`inputs` tokens +", "reduce the length of the messages",
+                    "`inputs` tokens +", "reduce the length of the messages", "exceed model maximum",
+                    "input tokens exceed", "too many input tokens", "too many total text bytes",
+                    "maximum allowed input length", "prompt token count of", "prompt exceeds max length",
                 ]
             case .requestSize: []
             case .contentPolicy:
                 [
                     "content policy", "content exists risk", "usage guidelines", "usage policy", "flagged",
-                    "considered high risk", "inappropriate content",
+                    "considered high risk", "inappropriate content", "content filtering policy",
+                    "content management policy",
                 ]
             case .rate: ["allocated quota exceeded", "rate limit exceeded", "rate increased too quickly"]
             case .concurrency: ["concurrency", "concurrent"]
@@ -85,7 +93,8 @@ extension VendorError {
     func meaning(status: Int?) -> Meaning? {
         let text = message.lowercased()
         let isOfKey = status == 401 || status == 403
-        let isOfRequest = status == 400 || status == 422
+        let effectiveStatus = status ?? impliedStatus
+        let isOfRequest = effectiveStatus == 400 || effectiveStatus == 422
         let said = Meaning.allCases.first { meaning in
             switch meaning {
             case .accountExhausted, .keyRejected:
@@ -94,7 +103,7 @@ extension VendorError {
             case .modelUnavailable:
                 let isOfContent = Meaning.contentPolicy.words.contains(where: text.contains)
                 return isOfKey && !isOfContent && meaning.words.contains(where: text.contains)
-            case .contextLength: return status != 429 && describesOverflow(text)
+            case .contextLength: return effectiveStatus != 429 && describesOverflow(text)
             case .unservable, .contentPolicy, .requestSize: return meaning.words.contains(where: text.contains)
             case .rate, .concurrency, .capacity:
                 return !isOfRequest && meaning.words.contains(where: text.contains)

@@ -13,6 +13,8 @@ struct VendorError {
     let codes: [String]
     /// The status that an error inside a 2xx response would have had, where it says.
     let status: Int?
+    /// The status of the model's own error, which Bedrock wraps in a 424.
+    let originalStatus: Int?
     /// What the body, not the head, asks to wait: Gemini's `RetryInfo`, or words.
     let retryAfter: String?
 
@@ -35,20 +37,27 @@ struct VendorError {
         message = VendorError.presentable(found ?? raw, keys: keys, limits: limits)
         let places = [
             error?["code"], error?["type"], error?["status"], error?["details"]?[0]?["reason"], json["code"],
-            json["type"],
+            json["type"], json["error_type"],
         ]
         codes = places.compactMap { $0?.stringValue?.lowercased() ?? $0?.integer.map { "\($0)" } }
-        status = (error?["code"] ?? json["code"])?.integer.flatMap { (400..<600).contains($0) ? $0 : nil }
+        status = Self.errorStatus(error?["code"] ?? json["code"]) ?? Self.errorStatus(error?["status_code"])
+        originalStatus = Self.errorStatus(json["originalStatusCode"])
         retryAfter =
             error?["details"]?.arrayValue?.lazy.compactMap { $0["retryDelay"]?.stringValue }.first
             ?? VendorError.wait(in: message)
+    }
+
+    /// Azure and LiteLLM write the status as text.
+    private static func errorStatus(_ value: JSONValue?) -> Int? {
+        guard let status = value?.integer ?? Int(value?.stringValue ?? "") else { return nil }
+        return (400..<600).contains(status) ? status : nil
     }
 
     /// `Please try again in 7.66s`.
     private static func wait(in message: String) -> String? {
         let words = message.split(separator: " ")
         for (place, word) in words.enumerated().dropFirst(2).dropLast()
-        where (word == "in" || word == "after") && words[place - 1] == "again" {
+        where (word == "in" || word == "after") && ["again", "retry"].contains(words[place - 1]) {
             let wait = words[place + 1]
             return String(wait.last == "." || wait.last == "," ? wait.dropLast() : wait)
         }
@@ -56,7 +65,8 @@ struct VendorError {
     }
 
     private static func presentable(_ text: String, keys: [ProviderKey], limits: ProviderLimits) -> String {
-        let masked = keys.reduce(text) { $1.masked(in: $0) }.prefix(limits.errorDetailCharacters + 1)
+        let cut = keys.reduce(text) { $1.masked(in: $0) }.prefix(2 * limits.errorDetailCharacters)
+        let masked = AccountMask.apply(to: String(cut))
         let line = String(masked.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : Character($0) })
         return line.count <= limits.errorDetailCharacters ? line : line.prefix(limits.errorDetailCharacters) + "…"
     }

@@ -2,6 +2,7 @@ import Postgres
 
 extension StorageSchema {
     /// Records which of the nodes' direct writes the database has, and which it has lost. Indexes reassigned tasks.
+    /// Adds fractions of a micro-dollar, estimates and the providers' request IDs to the usage ledger.
     static let receipts = PostgresMigration(
         number: 20, name: "receipts",
         sql: #"""
@@ -30,5 +31,25 @@ extension StorageSchema {
                 WHERE execution_metadata ->> 'assignee' IS NOT NULL;
             CREATE INDEX task_events_assigned ON task_events (tenant, (data ->> 'assignee'), revision DESC, ordinal DESC)
                 WHERE kind IN ('task_completed', 'task_failed', 'approval_required') AND data ->> 'assignee' IS NOT NULL;
+
+            -- An exact cost is its micro-dollars plus its remainder, which is in millionths of one and may be negative.
+            ALTER TABLE usage_calls
+                ADD cost_remainder integer NOT NULL DEFAULT 0,
+                ADD estimated_calls integer NOT NULL DEFAULT 0,
+                ADD estimated_micro_usd bigint NOT NULL DEFAULT 0,
+                ADD estimated_remainder integer NOT NULL DEFAULT 0,
+                ADD unpriced_calls integer NOT NULL DEFAULT 0,
+                ADD audio_input_tokens integer NOT NULL DEFAULT 0,
+                ADD audio_output_tokens integer NOT NULL DEFAULT 0,
+                ADD service_tier text COLLATE "C" NOT NULL DEFAULT '',
+                ADD provider_request_id text COLLATE "C" NOT NULL DEFAULT '';
+            ALTER TABLE usage_rollups
+                ADD cost_remainder bigint NOT NULL DEFAULT 0,
+                ADD estimated_calls bigint NOT NULL DEFAULT 0,
+                ADD estimated_micro_usd bigint NOT NULL DEFAULT 0,
+                ADD estimated_remainder bigint NOT NULL DEFAULT 0,
+                ADD unpriced_calls bigint NOT NULL DEFAULT 0,
+                ADD audio_input_tokens bigint NOT NULL DEFAULT 0,
+                ADD audio_output_tokens bigint NOT NULL DEFAULT 0;
             """#)
 }

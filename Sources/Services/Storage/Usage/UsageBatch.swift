@@ -22,6 +22,8 @@ public struct UsageBatch: Sendable {
     private var amounts: [UsageAmounts] = []
     private var latencies: [Int64] = []
     private var tasks: [String] = []
+    private var tiers: [String] = []
+    private var requestIDs: [String] = []
 
     public init() {}
 
@@ -35,6 +37,8 @@ public struct UsageBatch: Sendable {
         amounts.append(call.amounts)
         latencies.append(Int64(Int32(clamping: call.latencyMilliseconds)))
         tasks.append(call.taskID ?? "")
+        tiers.append(call.serviceTier)
+        requestIDs.append(call.providerRequestID)
     }
 
     private mutating func id(of series: UsageSeries) -> Int64 {
@@ -46,7 +50,7 @@ public struct UsageBatch: Sendable {
     }
 
     /// The series are locked in order before their rollups, so the batches of two nodes cannot deadlock.
-    var statements: [PostgresStatement] {
+    func statements(_ layout: UsageLayout) -> [PostgresStatement] {
         var all: [Int64: UsageSeries] = [:]
         var targets: [Int64: [Target]] = [:]
         for (series, id) in seriesIDs {
@@ -57,18 +61,25 @@ public struct UsageBatch: Sendable {
                 return target
             }
         }
-        return [writingCalls, writing(all)] + writingVersions(of: all) + [writingRollups(to: targets)]
+        return [writingCalls(layout), writing(all)] + writingVersions(of: all) + [writingRollups(to: targets, layout)]
     }
 
-    private var writingCalls: PostgresStatement {
-        PostgresStatement(
+    private func writingCalls(_ layout: UsageLayout) -> PostgresStatement {
+        var columns = ["call_id", "series", "latency_ms"] + layout.amountColumns
+        var values = [ids, series, latencies].map(PostgresValue.int8Array) + Self.arrays(amounts, layout)
+        if layout == .detailed {
+            columns += ["service_tier", "provider_request_id"]
+            values += [.textArray(tiers), .textArray(requestIDs)]
+        }
+        var sql = BoundSQL()
+        let ended = UsageSQL.time("unnest(\(sql.bind(.int8Array(times))))")
+        let task = "nullif(unnest(\(sql.bind(.textArray(tasks)))), '')"
+        let others = values.map { "unnest(\(sql.bind($0)))" }.joined(separator: ", ")
+        return PostgresStatement(
             """
-            INSERT INTO usage_calls (ended_at, call_id, series, latency_ms, task_id, \(UsageSQL.amounts))
-            SELECT \(UsageSQL.time("unnest($1)")), unnest($2), unnest($3), unnest($4), nullif(unnest($5), ''),
-                unnest($6), unnest($7), unnest($8), unnest($9), unnest($10), unnest($11)
-            """,
-            [.int8Array(times), .int8Array(ids), .int8Array(series), .int8Array(latencies), .textArray(tasks)]
-                + Self.arrays(amounts))
+            INSERT INTO usage_calls (ended_at, task_id, \(columns.joined(separator: ", ")))
+            SELECT \(ended), \(task), \(others)
+            """, sql.values)
     }
 
     private func writing(_ series: [Int64: UsageSeries]) -> PostgresStatement {
@@ -100,13 +111,14 @@ public struct UsageBatch: Sendable {
         return [PostgresStatement(update, [.int8Array(rows.map(\.key)), .textArray(rows.map(\.value.version))])]
     }
 
-    private func writingRollups(to targets: [Int64: [Target]]) -> PostgresStatement {
+    private func writingRollups(to targets: [Int64: [Target]], _ layout: UsageLayout) -> PostgresStatement {
         var minutes: [Minute: UsageGroup] = [:]
         for index in times.indices {
             let minute = Minute(start: UsageSpan.minute.start(containing: times[index]), series: series[index])
             minutes[minute, default: UsageGroup()].add(call: amounts[index])
         }
-        let sums = ["calls"] + UsageAmounts.columns
+        let sums = ["calls"] + layout.amountColumns
+        let columns = sums.joined(separator: ", ")
         let rows = minutes.flatMap { minute, group in
             (targets[minute.series] ?? []).map { (start: minute.start, target: $0, group: group) }
         }
@@ -114,27 +126,23 @@ public struct UsageBatch: Sendable {
             UsageSpan.allCases.map(\.rawValue), rows.map(\.target.summary.rawValue), rows.map(\.start),
             rows.map(\.target.series), rows.map(\.group.calls),
         ]
+        let values = keys.map(PostgresValue.int8Array) + Self.arrays(rows.map(\.group.amounts), layout)
+        let arrays = (2...values.count).map { "$\($0)" }.joined(separator: ", ")
         return PostgresStatement(
             """
-            INSERT INTO usage_rollups AS known (span_seconds, summary, starts_at, series, calls, \(UsageSQL.amounts))
+            INSERT INTO usage_rollups AS known (span_seconds, summary, starts_at, series, \(columns))
             SELECT span, summary, \(UsageSQL.time("(start - start % (span * 1000000))")), series,
                 \(UsageSQL.sums(of: sums))
-            FROM unnest($1) AS span, unnest($2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
-                AS minutes (summary, start, series, calls, \(UsageSQL.amounts))
+            FROM unnest($1) AS span, unnest(\(arrays)) AS minutes (summary, start, series, \(columns))
             WHERE summary = \(UsageSummary.full.rawValue) OR span >= \(UsageSummary.shortestSpan.rawValue)
             GROUP BY 1, 2, 3, 4
             ON CONFLICT (span_seconds, summary, starts_at, series) DO UPDATE
             SET \(sums.map { "\($0) = known.\($0) + excluded.\($0)" }.joined(separator: ", "))
-            """, keys.map(PostgresValue.int8Array) + Self.arrays(rows.map(\.group.amounts)))
+            """, values)
     }
 
-    /// In the order of `UsageAmounts.columns`.
-    private static func arrays(_ rows: [UsageAmounts]) -> [PostgresValue] {
-        let columns: [[Int64]] = [
-            rows.map(\.costMicroUSD), rows.map(\.inputTokens), rows.map(\.outputTokens),
-            rows.map(\.cachedInputTokens), rows.map(\.cacheWriteTokens), rows.map(\.reasoningTokens),
-        ]
-        return columns.map(PostgresValue.int8Array)
+    private static func arrays(_ rows: [UsageAmounts], _ layout: UsageLayout) -> [PostgresValue] {
+        layout.amounts.map { amount in .int8Array(rows.map { $0[keyPath: amount.field] }) }
     }
 }
 

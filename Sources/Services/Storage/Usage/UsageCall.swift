@@ -38,13 +38,17 @@ public struct UsageAmounts: Sendable, Equatable {
     public var cachedInputTokens: Int64 = 0
     public var cacheWriteTokens: Int64 = 0
     public var reasoningTokens: Int64 = 0
+    /// The exact cost minus `costMicroUSD`, in millionths of a micro-dollar.
+    public var costRemainder: Int64 = 0
+    public var estimatedCalls: Int64 = 0
+    /// The cost of the estimated calls.
+    public var estimatedMicroUSD: Int64 = 0
+    public var estimatedRemainder: Int64 = 0
+    public var unpricedCalls: Int64 = 0
+    public var audioInputTokens: Int64 = 0
+    public var audioOutputTokens: Int64 = 0
 
     public init() {}
-
-    static let columns = [
-        "cost_micro_usd", "input_tokens", "output_tokens", "cached_input_tokens", "cache_write_tokens",
-        "reasoning_tokens",
-    ]
 
     mutating func add(_ other: UsageAmounts) {
         costMicroUSD += other.costMicroUSD
@@ -53,6 +57,20 @@ public struct UsageAmounts: Sendable, Equatable {
         cachedInputTokens += other.cachedInputTokens
         cacheWriteTokens += other.cacheWriteTokens
         reasoningTokens += other.reasoningTokens
+        costRemainder += other.costRemainder
+        estimatedCalls += other.estimatedCalls
+        estimatedMicroUSD += other.estimatedMicroUSD
+        estimatedRemainder += other.estimatedRemainder
+        unpricedCalls += other.unpricedCalls
+        audioInputTokens += other.audioInputTokens
+        audioOutputTokens += other.audioOutputTokens
+    }
+
+    /// Moves the whole micro-dollars of a sum of remainders to `costMicroUSD`.
+    mutating func normalize() {
+        let whole = Int64((Double(costRemainder) / 1e6 + 0.5).rounded(.down))
+        costMicroUSD += whole
+        costRemainder -= whole * 1_000_000
     }
 }
 
@@ -74,6 +92,9 @@ public struct UsageCall: Sendable {
     public var amounts = UsageAmounts()
     public var latencyMilliseconds: Int64 = 0
     public var taskID: String?
+    /// Empty for the standard tier.
+    public var serviceTier = ""
+    public var providerRequestID = ""
 
     public init(at position: Position) { self.position = position }
 }

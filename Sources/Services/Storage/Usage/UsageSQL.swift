@@ -4,8 +4,6 @@ import Telemetry
 
 /// The statements that read the usage ledger.
 enum UsageSQL {
-    static let amounts = UsageAmounts.columns.joined(separator: ", ")
-
     static func time(_ microseconds: String) -> String {
         "(timestamptz 'epoch' + \(microseconds) * interval '1 microsecond')"
     }
@@ -15,17 +13,20 @@ enum UsageSQL {
     }
 
     /// The first row is the total. The groups follow, periods in order and others by cost.
-    static func groups(_ query: UsageQuery, by grouping: UsageGrouping, limit: Int) -> PostgresStatement {
+    static func groups(
+        _ query: UsageQuery, by grouping: UsageGrouping, limit: Int, _ layout: UsageLayout
+    ) -> PostgresStatement {
         var sql = BoundSQL()
         let isSelected = condition(query, &sql)
-        let columns = ["calls"] + UsageAmounts.columns
+        let columns = ["calls"] + layout.amountColumns
         let regular = sql.bind(.textArray(UsageSummary.regularStatuses))
         let measures = """
             \(sums(of: columns)),
             coalesce(sum(calls) FILTER (WHERE status <> ALL (\(regular))), 0)::bigint AS failed
             """
         var longest = UsageSpan.eightDays
-        var order = "cost_micro_usd DESC, calls DESC, name"
+        let cost = layout == .basic ? "cost_micro_usd" : "cost_micro_usd + cost_remainder / 1e6"
+        var order = "\(cost) DESC, calls DESC, name"
         var source = "sums"
         let key: String
         let name: String
@@ -43,23 +44,26 @@ enum UsageSQL {
             name = #"to_char(key AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')"#
             order = "name"
         }
-        let rows = rows(covering: longest.cover(query.range), UsageSummary(for: query, by: grouping), &sql)
+        let rows = rows(covering: longest.cover(query.range), UsageSummary(for: query, by: grouping), layout, &sql)
         let totals = sums(of: columns + ["failed"])
         return PostgresStatement(
             """
             WITH sums AS MATERIALIZED (
                 SELECT \(key) AS key, \(measures) FROM (\(rows)) AS parts JOIN usage_series USING (series)
                 WHERE \(isSelected) GROUP BY 1)
-            SELECT false AS is_group, NULL::text AS name, \(totals) FROM sums
-            UNION ALL SELECT true, \(name), \(totals) FROM \(source) GROUP BY 2
+            SELECT * FROM (
+                SELECT false AS is_group, NULL::text AS name, \(totals) FROM sums
+                UNION ALL SELECT true, \(name), \(totals) FROM \(source) GROUP BY 2) AS report
             ORDER BY is_group, \(order) LIMIT \(limit + 1)
             """, sql.values)
     }
 
     /// `OFFSET 0` makes each part one index scan, whatever the tables' statistics say.
     private static func rows(
-        covering parts: [(span: UsageSpan?, range: Range<Int64>)], _ summary: UsageSummary, _ sql: inout BoundSQL
+        covering parts: [(span: UsageSpan?, range: Range<Int64>)], _ summary: UsageSummary, _ layout: UsageLayout,
+        _ sql: inout BoundSQL
     ) -> String {
+        let amounts = layout.amountColumns.joined(separator: ", ")
         let spans = parts.map { $0.span?.rawValue ?? 0 }
         let summaries = spans.map { $0 < UsageSummary.shortestSpan.rawValue ? UsageSummary.full : summary }
         let columns: [[Int64]] = [
@@ -79,8 +83,9 @@ enum UsageSQL {
     }
 
     /// The newest first.
-    static func calls(_ query: UsageQuery, task: String?, before: UsageCall.Position?, limit: Int) -> PostgresStatement
-    {
+    static func calls(
+        _ query: UsageQuery, task: String?, before: UsageCall.Position?, limit: Int, _ layout: UsageLayout
+    ) -> PostgresStatement {
         var sql = BoundSQL()
         var end = (time: query.range.upperBound, id: Int64.min)
         if let before, UsageQuery.clamped(before.ended) < end.time {
@@ -119,11 +124,12 @@ enum UsageSQL {
                 ORDER BY starts_at DESC, \(newest)
                 """
         }
-        // The statement has the same columns before and after the migration that adds the version.
+        var columns = layout.amountColumns
+        if layout == .detailed { columns += ["version", "service_tier", "provider_request_id"] }
         return PostgresStatement(
             """
-            SELECT page.*, tenant, user_name, key_id, team, agent, model, provider, status, tags,
-                coalesce(to_jsonb(known) ->> 'version', '') AS version
+            SELECT ended_at, call_id, latency_ms, task_id, \(columns.joined(separator: ", ")),
+                tenant, user_name, key_id, team, agent, model, provider, status, tags
             FROM (\(page)) AS page JOIN usage_series AS known USING (series) ORDER BY \(newest)
             """, sql.values)
     }
@@ -143,13 +149,13 @@ enum UsageSQL {
         return terms.joined(separator: " AND ")
     }
 
-    static func group(_ row: PostgresRow) throws(PostgresError) -> UsageGroup {
+    static func group(_ row: PostgresRow, _ layout: UsageLayout) throws(PostgresError) -> UsageGroup {
         UsageGroup(
             name: try row.decode("name"), calls: try row.decode("calls"), failedCalls: try row.decode("failed"),
-            amounts: try amounts(in: row))
+            amounts: try amounts(in: row, layout))
     }
 
-    static func call(_ row: PostgresRow) throws(PostgresError) -> UsageCall {
+    static func call(_ row: PostgresRow, _ layout: UsageLayout) throws(PostgresError) -> UsageCall {
         let ended: PostgresTimestamp = try row.decode("ended_at")
         let time = WallTime(microsecondsSince1970: ended.microsecondsSinceUnixEpoch)
         var call = UsageCall(at: UsageCall.Position(ended: time, id: try row.decode("call_id")))
@@ -162,21 +168,21 @@ enum UsageSQL {
         call.series.provider = try row.decode("provider")
         call.series.status = try row.decode("status")
         call.series.tags = try row.decode("tags")
-        call.series.version = try row.decode("version")
-        call.amounts = try amounts(in: row)
+        if layout == .detailed {
+            call.series.version = try row.decode("version")
+            call.serviceTier = try row.decode("service_tier")
+            call.providerRequestID = try row.decode("provider_request_id")
+        }
+        call.amounts = try amounts(in: row, layout)
         call.latencyMilliseconds = try row.decode("latency_ms")
         call.taskID = try row.decode("task_id")
         return call
     }
 
-    private static func amounts(in row: PostgresRow) throws(PostgresError) -> UsageAmounts {
+    private static func amounts(in row: PostgresRow, _ layout: UsageLayout) throws(PostgresError) -> UsageAmounts {
         var amounts = UsageAmounts()
-        amounts.costMicroUSD = try row.decode("cost_micro_usd")
-        amounts.inputTokens = try row.decode("input_tokens")
-        amounts.outputTokens = try row.decode("output_tokens")
-        amounts.cachedInputTokens = try row.decode("cached_input_tokens")
-        amounts.cacheWriteTokens = try row.decode("cache_write_tokens")
-        amounts.reasoningTokens = try row.decode("reasoning_tokens")
+        for (column, field) in layout.amounts { amounts[keyPath: field] = try row.decode(column) }
+        amounts.normalize()
         return amounts
     }
 }

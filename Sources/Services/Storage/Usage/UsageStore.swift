@@ -24,10 +24,9 @@ public struct UsageStore: Sendable {
     /// Safe to repeat with an unchanged batch.
     public func write(_ batch: UsageBatch, of cluster: ClusterIdentity) async throws(StorageError) {
         // The database's owner is checked only after a statement has run, so a read comes before the write.
-        _ = try await pool.rows(
-            PostgresStatement("SELECT"), of: cluster, operation: "usage_write", timeout: Self.timeout)
+        let layout = try await currentLayout(of: cluster, operation: "usage_write")
         let times = batch.times.map { WallTime(microsecondsSince1970: $0) }
-        var write = DirectWrite(.modelCalls, batch.statements, times: times)
+        var write = DirectWrite(.modelCalls, batch.statements(layout), times: times)
         write.items = batch.count
         write.acceptsDuplicate = true
         try await writer.commit(write, of: cluster, operation: "usage_write", timeout: Self.timeout)
@@ -44,7 +43,9 @@ public struct UsageStore: Sendable {
     public func groups(
         _ query: UsageQuery, by grouping: UsageGrouping, limit: Int, of cluster: ClusterIdentity
     ) async throws(StorageError) -> (total: UsageGroup, groups: [UsageGroup]) {
-        let rows = try await read(UsageSQL.groups(query, by: grouping, limit: limit), cluster).decoded(UsageSQL.group)
+        let layout = try await currentLayout(of: cluster, operation: "usage_read")
+        let found = try await read(UsageSQL.groups(query, by: grouping, limit: limit, layout), cluster)
+        let rows = try found.decoded { row throws(PostgresError) in try UsageSQL.group(row, layout) }
         return (rows.first ?? UsageGroup(), Array(rows.dropFirst()))
     }
 
@@ -52,7 +53,14 @@ public struct UsageStore: Sendable {
     public func calls(
         _ query: UsageQuery, task: String?, before: UsageCall.Position?, limit: Int, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [UsageCall] {
-        try await read(UsageSQL.calls(query, task: task, before: before, limit: limit), cluster).decoded(UsageSQL.call)
+        let layout = try await currentLayout(of: cluster, operation: "usage_read")
+        let found = try await read(UsageSQL.calls(query, task: task, before: before, limit: limit, layout), cluster)
+        return try found.decoded { row throws(PostgresError) in try UsageSQL.call(row, layout) }
+    }
+
+    private func currentLayout(of cluster: ClusterIdentity, operation: StaticString) async throws(StorageError) -> UsageLayout {
+        let rows = try await pool.rows(UsageLayout.probe, of: cluster, operation: operation, timeout: Self.timeout)
+        return rows.isEmpty ? .basic : .detailed
     }
 
     private func read(_ statement: PostgresStatement, _ cluster: ClusterIdentity) async throws(StorageError)

@@ -47,8 +47,15 @@ export function Usage(): ReactElement {
       {usage.data?.complete === false && (
         <Notice>The sums may be too low, because PostgreSQL has lost model calls from this time range.</Notice>
       )}
+      {totals !== undefined && totals.unpriced_calls > 0 && (
+        <Notice>The spend leaves out {count(totals.unpriced_calls)} of these calls, whose model has no price.</Notice>
+      )}
       <Stats>
-        <Stat label="Model spend" value={dollars(totals?.cost_usd)} />
+        <Stat
+          label="Model spend"
+          value={dollars(totals?.cost_usd)}
+          note={totals?.estimated_calls ? `${dollars(totals.estimated_cost_usd)} of it estimated` : undefined}
+        />
         <Stat label="Calls" value={count(totals?.calls)} note={totals && `${count(totals.failed_calls)} failed`} />
         <Stat
           label="Input tokens"
@@ -75,6 +82,16 @@ function Export({ name, load }: { name: string; load: () => Promise<unknown> }):
     return undefined;
   }
   return <ActionButton className="small" label="Export CSV" subject={name} onClick={save} />;
+}
+
+function Cost({ usd, notes }: { usd: number; notes: (string | false | null)[] }): ReactElement {
+  const note = notes.filter(Boolean).join(" · ");
+  return (
+    <>
+      {dollars(usd)}
+      {note && <span className="muted small block">{note}</span>}
+    </>
+  );
 }
 
 function Groups({ range, filters }: Selection): ReactElement {
@@ -125,7 +142,13 @@ function Groups({ range, filters }: Selection): ReactElement {
               { header: "Failed", kind: "number", cell: (group) => count(group.failed_calls) },
               { header: "Input", kind: "number", cell: (group) => count(group.input_tokens) },
               { header: "Output", kind: "number", cell: (group) => count(group.output_tokens) },
-              { header: "Cost", kind: "number", cell: (group) => dollars(group.cost_usd) },
+              {
+                header: "Cost",
+                kind: "number",
+                cell: ({ cost_usd, unpriced_calls }) => (
+                  <Cost usd={cost_usd} notes={[unpriced_calls > 0 && `${count(unpriced_calls)} without a price`]} />
+                ),
+              },
             ]}
           />
         )}
@@ -159,7 +182,7 @@ function Calls({ range, filters }: Selection): ReactElement {
                 {
                   header: "Call",
                   kind: "main",
-                  cell: ({ provider, model, user, team, key, tags, task_id, agent, version }) => (
+                  cell: ({ provider, model, user, team, key, tags, task_id, agent, version, provider_request_id }) => (
                     <>
                       <span className="strong">
                         {provider}/{model}
@@ -167,6 +190,7 @@ function Calls({ range, filters }: Selection): ReactElement {
                       <span className="muted small block">
                         {[user, team, key && `key ${key}`, ...tags].filter(Boolean).join(" · ")}
                       </span>
+                      {provider_request_id && <span className="muted small block">{provider_request_id}</span>}
                       {task_id && (
                         <Link className="small block" to={taskPath(task_id)}>
                           Task of {agent}
@@ -185,7 +209,12 @@ function Calls({ range, filters }: Selection): ReactElement {
                 { header: "Input", kind: "number", cell: (call) => count(call.input_tokens) },
                 { header: "Output", kind: "number", cell: (call) => count(call.output_tokens) },
                 { header: "Latency", kind: "number", cell: (call) => duration(call.latency_ms / 1000) },
-                { header: "Cost", kind: "number", cell: (call) => dollars(call.cost_usd) },
+                {
+                  header: "Cost",
+                  kind: "number",
+                  cell: ({ cost_usd, priced, estimated, service_tier }) =>
+                    priced ? <Cost usd={cost_usd} notes={[service_tier, estimated && "estimated"]} /> : "No price",
+                },
                 { header: "Ended", cell: (call) => <Time value={call.ended_at} /> },
               ]}
             />
