@@ -5,7 +5,7 @@ import JSON
 extension UsageCommand {
     private static let limitColumns = [
         "key", "user", "team", "daily_usd", "spent_today_usd", "monthly_usd", "spent_this_month_usd",
-        "tokens_per_minute", "models",
+        "tokens_per_minute", "models", "require_prices",
     ]
 
     struct ListLimits: AsyncParsableCommand {
@@ -33,12 +33,15 @@ extension UsageCommand {
         @Option(name: .long, help: "Input and output tokens per minute.") var tokensPerMinute: String?
         @Option(name: .long, help: "Allowed model; a final * matches any rest. Can be repeated.")
         var model: [String] = []
+        @Flag(name: .long, inversion: .prefixedNo, help: "Refuse models without a configured price.")
+        var requirePrices: Bool?
         @OptionGroup var options: ClientOptions
 
         func validate() throws {
             guard (key == nil) != (team == nil) else { throw ValidationError("give either --key or --team") }
             guard try !changes().isEmpty else {
-                throw ValidationError("give --daily-usd, --monthly-usd, --tokens-per-minute or --model")
+                throw ValidationError(
+                    "give --daily-usd, --monthly-usd, --tokens-per-minute, --model or --require-prices")
             }
         }
 
@@ -59,6 +62,7 @@ extension UsageCommand {
             if !model.isEmpty {
                 changes["models"] = model == [Self.unlimited] ? JSONValue.null : .array(model.map { .string($0) })
             }
+            if let requirePrices { changes["require_prices"] = .bool(requirePrices) }
             return changes
         }
 

@@ -31,6 +31,8 @@ package struct BudgetReserver: Sendable {
         self.holder = holder
     }
 
+    var isSupported: Bool { cluster.state.supportsReservations }
+
     /// Reserves the worst case of the providers whose estimate the budget covers, and waits while other calls have
     /// reserved too much. A `UsageReported` with the ID frees it.
     /// - Returns: the reservation's ID, and the most that the call may cost.
@@ -38,10 +40,7 @@ package struct BudgetReserver: Sendable {
         id: UInt64, limit: UInt64
     ) {
         let estimates = costs.map { max(1, UInt64(clamping: $0.expected.amount)) }
-        var command = BudgetReserved()
-        command.holder = holder
-        command.id = .random(in: 1 ... .max)
-        command.timeoutMilliseconds = UInt32(clamping: Int((timeout + Self.bookingTime) / .milliseconds(1)))
+        var command = newReservation(for: timeout)
         let deadline = ContinuousClock.now + timeout
         var nextPoll = ContinuousClock.now
         while ContinuousClock.now < deadline, !Task.isCancelled {
@@ -60,6 +59,34 @@ package struct BudgetReserver: Sendable {
             _ = await cluster.waitForTask(budget.owner, milliseconds: milliseconds) { $0?.revision != revision }
         }
         throw .busy
+    }
+
+    /// Reserves the whole amount without waiting. Returns the reservation's ID, or nil.
+    func reserveIfFree(_ amount: UInt64, for timeout: Duration) async -> UInt64? {
+        guard let budget = remaining()?.budget, amount < budget.unreserved else { return nil }
+        // Without an estimate, the command cannot mark the step as over its budget.
+        var command = newReservation(for: timeout)
+        command.worstCaseMicroUsd = amount
+        return (try? await propose(command)) == true ? command.id : nil
+    }
+
+    /// Adds a cost in micro-dollars to the step.
+    func book(_ cost: UInt64, freeing reservation: UInt64) async {
+        var command = UsageReported()
+        command.taskID = key.id
+        command.step = holder.step
+        command.isCurrent = true
+        command.reservation = reservation
+        command.usage.costMicroUsd = cost
+        await cluster.bookCost(command, tenant: key.tenant)
+    }
+
+    private func newReservation(for timeout: Duration) -> BudgetReserved {
+        var command = BudgetReserved()
+        command.holder = holder
+        command.id = .random(in: 1 ... .max)
+        command.timeoutMilliseconds = UInt32(clamping: Int((timeout + Self.bookingTime) / .milliseconds(1)))
+        return command
     }
 
     private func remaining() -> (budget: RemainingBudget, revision: Revision?)? {

@@ -22,14 +22,14 @@ struct MeteredReasoner: Reasoner {
             guard deadline > .now else { return ReasoningOutcome(answer: nil, attempts: []) }
             request.deadline = deadline
         }
-        var reservation: UInt64?
-        if isBudgetShared {
-            let asksForBudget = run.cluster.state.task(run.key)?.spec.asksForBudget == true
+        let reservation = RequestReservation(
+            BudgetReserver(cluster: run.cluster, key: run.key, holder: run.holder(ofStep: ordinal)))
+        let isShared = isBudgetShared
+        let asksForBudget = isShared && run.cluster.state.task(run.key)?.spec.asksForBudget == true
+        if isShared {
             request.cutsAtMaximumCost = !asksForBudget
             do throws(BudgetReserver.Failure) {
-                let reserved = try await reserve(for: request)
-                reservation = reserved.id
-                request.maximumCostMicroUSD = Int64(clamping: reserved.limit)
+                request.maximumCostMicroUSD = Int64(clamping: try await reserve(reservation, for: request))
             } catch {
                 var outcome = ReasoningOutcome(answer: nil, attempts: [])
                 outcome.refusal = "the rest of budget_usd does not cover the model call"
@@ -43,10 +43,14 @@ struct MeteredReasoner: Reasoner {
             request.maximumCostMicroUSD = Int64(clamping: share)
         }
         let start = ContinuousClock.now
-        let outcome = await reasoner.reason(request)
+        var outcome = await attached(to: reservation).reason(request)
+        if outcome.answer == nil, case .exhausted? = reservation.failure {
+            outcome.refusal = "the rest of budget_usd does not cover another attempt of the model call"
+            outcome.awaitsBudget = asksForBudget
+        }
         if let journal { journal.record(ModelCall(outcome, since: start), prompt: request.chat.messages) }
         run.expenses.add(outcome, of: ordinal)
-        if let reservation {
+        if isShared {
             await book(freeing: reservation)
         } else {
             run.holdCost(ofStep: ordinal)
@@ -64,25 +68,32 @@ struct MeteredReasoner: Reasoner {
         return spec.hasLineage || spec.hasWorkerSteps || spec.asksForBudget
     }
 
-    private func reserve(for request: ReasoningRequest) async throws(BudgetReserver.Failure) -> (
-        id: UInt64, limit: UInt64
-    ) {
-        let reserver = BudgetReserver(cluster: run.cluster, key: run.key, holder: run.holder(ofStep: ordinal))
+    private func attached(to reservation: RequestReservation) -> any Reasoner {
+        guard var routed = reasoner as? ProviderReasoner else { return reasoner }
+        routed.reservation = reservation
+        return routed
+    }
+
+    /// Returns the most that the first attempt may cost.
+    private func reserve(
+        _ reservation: RequestReservation, for request: ReasoningRequest
+    ) async throws(BudgetReserver.Failure) -> UInt64 {
         let costs = (reasoner as? ProviderReasoner)?.estimatedCosts(of: request) ?? []
         let timeout = min(
             request.deadline.map { $0 - .now } ?? ProviderReasoner.longestWait, ProviderReasoner.longestWait)
-        return try await reserver.reserve(oneOf: costs, for: timeout)
+        return try await reservation.reserve(oneOf: costs, for: timeout)
     }
 
-    private func book(freeing reservation: UInt64) async {
+    private func book(freeing reservation: RequestReservation) async {
         var command = UsageReported()
         command.taskID = run.key.id
         command.step = ordinal
         command.isCurrent = true
-        command.reservation = reservation
-        command.usage = run.expenses.spent(by: ordinal) ?? StepUsage()
+        let usage = run.expenses.spent(by: ordinal) ?? StepUsage()
+        command.usage = usage
+        reservation.complete(&command)
         await run.cluster.bookCost(command, tenant: run.key.tenant)
-        run.expenses.subtract(command.usage, from: ordinal)
+        run.expenses.subtract(usage, from: ordinal)
     }
 
     /// Waits while calls of other steps may still cost all that is left. Nil where the time is up first, or the run is cancelled.

@@ -10,6 +10,8 @@ public struct ProviderReasoner: Reasoner {
     private let router: ProviderRouter
     private let options: RoutingOptions
     private let account: StepRunner.Account
+    /// The next request's part of its task's budget.
+    var reservation: RequestReservation?
 
     /// - Parameters:
     ///   - account: who pays. It is read for each call, so that changed limits and rotated keys apply.
@@ -50,6 +52,8 @@ public struct ProviderReasoner: Reasoner {
         if request.hasSourceText { options.providers = router.providersOfOpaqueContent(options) }
         options.maximumCost = request.maximumCostMicroUSD.map { MicroUSD($0) }
         if request.cutsAtMaximumCost { options.hardCostLimit = options.maximumCost }
+        reservation?.attach(to: &options)
+        if options.taskBudget != nil { options.maximumCost = nil }
         options.showDraft = request.showDraft
         if let deadline = request.deadline { options.budget = min(deadline - .now, options.budget) }
         do throws(RoutingError) {
@@ -88,15 +92,22 @@ public struct ProviderReasoner: Reasoner {
         _ request: ReasoningRequest, _ options: RoutingOptions
     ) async throws(RoutingError) -> RoutedAnswer<ChatCompletion> {
         var options = options
+        let end = ContinuousClock.now + options.budget
+        var billed = MicroUSD.zero
         while let account = account() {
             options.account = account
             if self.options.providers == nil { router.chooseAllowedModels(&options) }
             do throws(RoutingError) {
                 return try await router.complete(request.chat, options) { request.chat(fitting: $0) }
             } catch {
-                guard case .quota(.throttled(_, let wait)) = error, wait < options.budget else { throw error }
+                guard case .quota(.throttled(_, let wait)) = error, wait < end - .now else { throw error }
                 guard (try? await Task.sleep(for: Self.throttledRetryInterval)) != nil else { break }
-                options.budget -= Self.throttledRetryInterval
+                options.budget = end - .now
+                // Attempts may have been billed before the next one was throttled.
+                let failedCost = (options.bill?.cost ?? .zero) - billed
+                billed += failedCost
+                options.maximumCost = options.maximumCost.map { $0 - failedCost }
+                options.hardCostLimit = options.hardCostLimit.map { $0 - failedCost }
             }
         }
         throw .cancelled([])

@@ -32,19 +32,6 @@ extension ClusterState {
             breaker: breaker, dueAt: wait.map { moment + $0 }, epoch: view.epoch.rawValue, isDisabled: view.isDisabled,
             keys: Dictionary(uniqueKeysWithValues: keys))
     }
-
-    func spentToday(_ account: SpendingAccount, at now: WallTime) -> (account: MicroUSD, tenant: MicroUSD) {
-        let day = spendingDay(at: now)
-        return (
-            MicroUSD(
-                clamping: spending(tenant: account.tenant, principal: account.principal)?.microUSD(on: day) ?? 0),
-            MicroUSD(clamping: spending(tenant: account.tenant, on: day))
-        )
-    }
-}
-
-extension MicroUSD {
-    fileprivate init(clamping amount: UInt64) { self.init(Int64(clamping: amount)) }
 }
 
 extension BreakerOpened {

@@ -17,6 +17,7 @@ public final class ProviderAgreement: Sendable {
     public let router: ProviderRouter
     private let cluster: Cluster
     private let logger: Logger
+    private let budgets: BudgetAgreement
     private let outcomes: AsyncStream<Void>
     private let state = Mutex(State())
 
@@ -47,14 +48,14 @@ public final class ProviderAgreement: Sendable {
         // A signal says only that there is news: many that come at once are one.
         let (outcomes, signal) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         self.outcomes = outcomes
+        let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         let identity = cluster.identity
         router = ProviderRouter(
             providers, settings: settings, run: NodeRun(node: identity.node.rawValue, boot: identity.boot.rawValue),
             client: client,
             hooks: .init(
                 outgoing: outgoing, acceptsOpaqueContent: acceptsOpaqueContent,
-                spentToday: { cluster.state.spentToday($0, at: cluster.wallTime) },
-                used: { cluster.state.used(by: $1, tenant: $0, at: cluster.wallTime) },
+                spendingLog: { ReplicatedSpending(of: cluster) }, budgetIsAwaited: { wake.yield() },
                 notice: { notice in
                     switch notice {
                     case .outcome: signal.yield()
@@ -64,6 +65,7 @@ public final class ProviderAgreement: Sendable {
                     case .keyAccepted(let provider, let key): cluster.enable(provider, key: key)
                     }
                 }, observe: observe), logger: logger)
+        budgets = BudgetAgreement(router: router, cluster: cluster, logger: logger, wakeUps: wakeUps, wake: wake)
     }
 
     public func start() {
@@ -95,10 +97,10 @@ public final class ProviderAgreement: Sendable {
             Task { [weak self] in
                 while !Task.isCancelled {
                     self?.tell()
-                    await self?.reportSpending()
                     try? await Task.sleep(for: Self.interval)
                 }
             },
+            Task { [budgets] in await budgets.run() },
             Task { [router, cluster] in
                 while !Task.isCancelled {
                     router.maintainKeys(canEnable: cluster.canEnableKeys)
@@ -118,7 +120,7 @@ public final class ProviderAgreement: Sendable {
         if let token { cluster.remove(token) }
         for duty in duties { duty.cancel() }
         for duty in duties { await duty.value }
-        await reportSpending()
+        await budgets.stop()
     }
 
     private static let interval = Duration.seconds(1)
@@ -201,27 +203,6 @@ public final class ProviderAgreement: Sendable {
         }
     }
 
-    // MARK: Spending
-
-    private func reportSpending() async {
-        for report in router.spendingReports(accountsPerReport: Self.accountsPerReport) {
-            do throws(RequestError) {
-                let outcome = try await cluster.propose(
-                    .spendingReported(SpendingReported(report, in: cluster.state, at: cluster.wallTime)),
-                    tenant: report.tenant)
-                // Older members do not know it yet. The log takes reports in their order.
-                if case .rejected = outcome { return }
-                router.settleSpending(report.number)
-            } catch {
-                logger.info(
-                    "spending report failed; will retry",
-                    metadata: ["accounts": "\(report.spending.count)", "reason": "\(error)"])
-                return
-            }
-        }
-    }
-
-    private static let accountsPerReport = 256
     /// Of a provider's words in the log: what its commands take.
     static let messageBytes = 300
 }

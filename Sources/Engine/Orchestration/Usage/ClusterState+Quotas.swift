@@ -13,6 +13,14 @@ extension ClusterState {
         document(tenant, Self.quotaCollection, holder.id).map { Quota(of: holder, $0.record) }
     }
 
+    /// The quota with its current limits. The running requests of a revoked key keep its last ones.
+    func refreshed(_ quota: Quota, tenant: String) -> Quota {
+        guard let record = document(tenant, Self.quotaCollection, quota.holder.id)?.record else {
+            return isRevoked(quota.holder, tenant: tenant) ? quota : Quota(of: quota.holder)
+        }
+        return record.revision == quota.revision ? quota : Quota(of: quota.holder, record)
+    }
+
     /// Sorted by holder.
     public func quotas(tenant: String) -> [Quota] {
         documents(tenant, Self.quotaCollection).compactMap { document in
@@ -70,6 +78,7 @@ extension ClusterState {
 extension Quota {
     fileprivate init(of holder: Holder, _ record: DocumentRecord) {
         self.init(of: holder)
+        revision = record.revision
         guard let body = JSONValue.read([UInt8](record.body)) else {
             // Limits that cannot be read allow nothing.
             limits.models = []
@@ -79,6 +88,7 @@ extension Quota {
         limits.monthly = body["monthly"]?.integerValue.map { MicroUSD($0) }
         limits.tokensPerMinute = body["tokens"]?.integerValue.map { Int($0) }
         limits.models = body["models"]?.arrayValue?.compactMap(\.stringValue)
+        limits.requiresPrices = body["require_prices"]?.boolValue == true
         predecessors = body["predecessors"]?.arrayValue?.compactMap(\.stringValue) ?? []
     }
 
@@ -89,6 +99,7 @@ extension Quota {
                 json.field("monthly", limits.monthly?.amount)
                 json.field("tokens", limits.tokensPerMinute)
                 if let models = limits.models { json.field("models", strings: models) }
+                if limits.requiresPrices { json.field("require_prices", true) }
                 json.field("predecessors", strings: predecessors)
             }
         }

@@ -21,8 +21,7 @@ package struct TaskMeter: Sendable {
     /// Nil unless the response must be stored.
     package let replayable: ReplayableCall?
     private var start = ContinuousClock.now
-    /// 0 without one.
-    private var reservation: UInt64 = 0
+    private let reservation: RequestReservation
     /// Whether the task's budget, not the request's own, bounds the call.
     private var limitsCall: Bool = false
 
@@ -47,18 +46,21 @@ package struct TaskMeter: Sendable {
             holder.step = step
             holder.leaseSha256 = job.lease.sha256
         }
+        reservation = RequestReservation(BudgetReserver(cluster: cluster, key: key, holder: holder))
         options.bill = bill
+        reservation.attach(to: &options)
         guard var left = cluster.state.remainingBudget(of: key)?.left else { return }
         if cluster.state.supportsReservations {
             let allowed = costs(options).filter { $0.expected <= options.maximumCost ?? $0.expected }
             left = try await reserve(oneOf: allowed, for: options.budget)
+            reservation.attach(to: &options)
         }
         guard left > 0 else { throw .budgetExhausted }
         let most = MicroUSD(Int64(clamping: left))
         // A response that is cut would be stored, although the budget is about to be raised.
         if !task.spec.asksForBudget { options.hardCostLimit = most }
         guard options.maximumCost.map({ most < $0 }) ?? true else { return }
-        options.maximumCost = most
+        if options.taskBudget == nil { options.maximumCost = most }
         limitsCall = true
     }
 
@@ -77,19 +79,21 @@ package struct TaskMeter: Sendable {
         -> UInt64
     {
         do throws(BudgetReserver.Failure) {
-            let reserved = try await BudgetReserver(cluster: cluster, key: key, holder: holder).reserve(
-                oneOf: costs, for: timeout)
-            reservation = reserved.id
+            let limit = try await reservation.reserve(oneOf: costs, for: timeout)
             start = .now
-            return reserved.limit
+            return limit
         } catch {
-            switch error {
-            case .exhausted: throw .budgetExhausted
-            case .busy: throw .budgetReserved
-            case .ended: throw .modelCallClosed
-            case .rejected(let rejection): throw .rejected(rejection)
-            case .unavailable(let cause): throw .write(cause)
-            }
+            throw Self.error(for: error)
+        }
+    }
+
+    private static func error(for failure: BudgetReserver.Failure) -> WorkerError {
+        switch failure {
+        case .exhausted: .budgetExhausted
+        case .busy: .budgetReserved
+        case .ended: .modelCallClosed
+        case .rejected(let rejection): .rejected(rejection)
+        case .unavailable(let cause): .write(cause)
         }
     }
 
@@ -154,6 +158,7 @@ package struct TaskMeter: Sendable {
             cause = .modelCallClosed
             call.error = WorkerError.modelCallClosedMessage
         } else {
+            cause = reservation.failure.map { Self.error(for: $0) }
             call.error = error.attempts.last.map { $0.errorText ?? $0.outcomeName } ?? "no provider was called"
         }
         await book(call, response: nil)
@@ -166,17 +171,17 @@ package struct TaskMeter: Sendable {
         call.response = response.map { ChatMessage(.assistant, $0.refusal ?? $0.text, toolCalls: $0.toolCalls) }
         call.isChanged = replayable?.superseded != nil
         journal?.record(call, prompt: prompt)
-        guard call.usage.input + call.usage.output > 0 || call.cost > .zero || reservation != 0 else { return }
         var command = UsageReported()
         command.taskID = key.id
         command.step = holder.step
         command.isCurrent = true
-        command.reservation = reservation
         command.usage.provider = call.provider
         command.usage.model = call.model.cut(toBytes: Limits.version1.nameBytes)
         command.usage.inputTokens = UInt64(clamping: call.usage.input)
         command.usage.outputTokens = UInt64(clamping: call.usage.output)
         command.usage.costMicroUsd = UInt64(clamping: call.cost.amount)
+        reservation.complete(&command)
+        guard call.usage.input + call.usage.output > 0 || call.cost > .zero || command.reservation != 0 else { return }
         await cluster.bookCost(command, tenant: key.tenant)
     }
 }

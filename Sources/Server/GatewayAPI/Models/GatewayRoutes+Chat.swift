@@ -18,10 +18,11 @@ extension GatewayRoutes {
         async throws(Problem) -> Answer
     {
         let (format, request) = try await read(call, as: type)
-        let choice = try ModelChoice(request.model, among: router.providers, aliases: router.settings.aliases) {
+        let settings = router.settings
+        let choice = try ModelChoice(request.model, among: router.providers, aliases: settings.aliases) {
             $0.chatModels
         }
-        var options = try RoutingOptions(call, choice, limits, account: account(of: call))
+        var options = try RoutingOptions(call, choice, limits, timeout: settings.timeout, account: account(of: call))
         options.affinity = request.affinity
         if choice.providers == nil { router.chooseAllowedModels(&options) }
         try requireEssentialParameters(of: request, options)
@@ -81,6 +82,7 @@ extension GatewayRoutes {
         var original = OriginalRequest(Format.dialect, body: body, source: call.body) {
             HTTPField.Name($0).flatMap(call.header)
         }
+        original.operation = Format.operation
         original.essentialParameters = request.essential.map(\.name)
         request.chat.original = original
         request.affinity = Affinity(call, body: members)

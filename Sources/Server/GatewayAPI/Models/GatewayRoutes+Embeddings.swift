@@ -32,7 +32,8 @@ extension GatewayRoutes {
         let choice = try ModelChoice(model, among: router.providers, aliases: router.settings.aliases) {
             $0.embeddingModels
         }
-        var options = try RoutingOptions(call, choice, limits, account: account(of: call))
+        var options = try RoutingOptions(
+            call, choice, limits, timeout: router.settings.timeout, account: account(of: call))
         let configured = router.providers
         let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)

@@ -5,9 +5,11 @@ import Providers
 
 extension RoutingOptions {
     /// What a request says about how it shall be answered.
-    init(_ call: Call, _ choice: ModelChoice, _ limits: APILimits, account: SpendingAccount) throws(Problem) {
+    init(
+        _ call: Call, _ choice: ModelChoice, _ limits: APILimits, timeout: Duration, account: SpendingAccount
+    ) throws(Problem) {
         let seconds = try Self.seconds(call, .amasTimeout, in: 1...limits.modelSeconds)
-        self.init(account: account, budget: .seconds(seconds ?? limits.modelDefaultSeconds))
+        self.init(account: account, budget: seconds.map { .seconds($0) } ?? timeout)
         strategy = choice.strategy
         providers = choice.providers
         models = choice.models

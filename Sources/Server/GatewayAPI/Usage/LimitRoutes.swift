@@ -51,6 +51,7 @@ package struct LimitRoutes: RouteGroup, RequestHandler {
         return [
             "daily_usd": Schemas.nullable(amount), "monthly_usd": Schemas.nullable(amount),
             "tokens_per_minute": Schemas.nullable(Schemas.whole(1...mostTokens)),
+            "require_prices": Schemas.boolean,
             "models": Schemas.nullable(["type": "array", "items": model, "maxItems": .integer(Int64(mostModels))]),
         ]
     }
@@ -89,11 +90,13 @@ package struct LimitRoutes: RouteGroup, RequestHandler {
         let given = try Self.limits(in: body)
         let state = try await newest()
         try state.require(version: ClusterState.teamsSince, for: "a usage limit")
+        if given.requiresPrices { try state.require(version: ClusterState.budgetSharesSince, for: "require_prices") }
         try requireExistence(of: holder, state, call)
         let quota = try await changeQuota(of: holder, call) { quota in
             if body["daily_usd"] != nil { quota.limits.daily = given.daily }
             if body["monthly_usd"] != nil { quota.limits.monthly = given.monthly }
             if body["tokens_per_minute"] != nil { quota.limits.tokensPerMinute = given.tokensPerMinute }
+            if body["require_prices"] != nil { quota.limits.requiresPrices = given.requiresPrices }
             if body["models"] != nil { quota.limits.models = given.models }
         }
         // A key that was rotated meanwhile may not have passed these limits on.
@@ -112,6 +115,7 @@ package struct LimitRoutes: RouteGroup, RequestHandler {
         var limits = UsageLimits()
         limits.daily = amount("daily_usd")
         limits.monthly = amount("monthly_usd")
+        limits.requiresPrices = fields.flag("require_prices") ?? false
         if isSet("tokens_per_minute") {
             limits.tokensPerMinute = fields.integer("tokens_per_minute", 1...Int64(mostTokens)).map { Int($0) }
         }
@@ -159,6 +163,7 @@ package struct LimitRoutes: RouteGroup, RequestHandler {
         field("daily_usd", quota.limits.daily)
         field("monthly_usd", quota.limits.monthly)
         json.field("tokens_per_minute", quota.limits.tokensPerMinute)
+        json.field("require_prices", quota.limits.requiresPrices)
         json.name("models")
         if let models = quota.limits.models { json.array(of: models) { $0.string($1) } } else { json.null() }
         let used = quota.counted.map { state.used(by: $0, tenant: call.tenant, at: clock()) }

@@ -232,7 +232,8 @@ public struct Setting: Sendable {
             meaning: "Duration of a lockout."),
         Setting(
             key: "access.password_cost", kind: .integer(10...17), standard: "15",
-            meaning: "Cost of hashing a password, as the binary logarithm of scrypt's N. A login renews a hash that has "
+            meaning:
+                "Cost of hashing a password, as the binary logarithm of scrypt's N. A login renews a hash that has "
                 + "another cost, so use one value on all nodes. Values below 15 are for tests only."),
         Setting(
             key: "access.oidc.issuer", kind: .text, standard: "",
@@ -343,6 +344,13 @@ public struct Setting: Sendable {
             meaning:
                 "Maximum percentage of requests that are hedged: also sent to a second provider when the first is slow."
         ),
+        Setting(
+            key: "router.timeout_seconds", kind: .integer(1...Int(APILimits().modelSeconds)),
+            standard: "\(APILimits().modelDefaultSeconds)",
+            meaning: "Time for all provider calls of a request to /v1 without X-Amas-Timeout."),
+        Setting(
+            key: "router.require_prices", kind: .flag, standard: "false",
+            meaning: "Refuse calls to models without a configured price, which would pass any budget."),
         Setting(
             key: "router.cache_megabytes", kind: .integer(0...100_000), standard: "32",
             meaning: "Size of the response cache, for requests that opt in."),

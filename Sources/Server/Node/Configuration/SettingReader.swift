@@ -91,6 +91,8 @@ struct SettingReader {
             report("router.strategy", "must be one of \(all), not \(strategy)")
         }
         router.hedgePercent = integer("router.hedge_percent")
+        router.timeout = .seconds(integer("router.timeout_seconds"))
+        router.requiresPrices = flag("router.require_prices")
         router.cacheBytes = integer("router.cache_megabytes") << 20
         router.dailyLimit = dollars("router.daily_usd")
         router.dailyLimitPerPrincipal = dollars("router.daily_usd_per_principal")

@@ -31,6 +31,7 @@ struct UsageSettings: SettingGroup {
 struct UsageFeature: NodeFeature {
     private static let cleanupInterval = Duration.seconds(600)
     private static let samplingInterval = Duration.seconds(1)
+    private static let budgetsInMetrics = 200
 
     let routeGroups: [any RouteGroup]
     let duties: [LeaderDuty]
@@ -52,9 +53,30 @@ struct UsageFeature: NodeFeature {
                 try? await Task.sleep(for: Self.samplingInterval)
             }
         }
+        Self.registerBudgetMetrics(of: router, on: cluster, in: node.registry)
         routeGroups = [UsageRoutes(api.context, database: api.database), LimitRoutes(api.context)]
         services = [BackgroundService(from: .beforeListening, recorder.run), sampling]
         duties = [Self.quotaCleanup(on: cluster), Self.expiry(in: store, days: settings.retentionDays, on: cluster)]
+    }
+
+    private static func registerBudgetMetrics(
+        of router: ProviderRouter, on cluster: Cluster, in registry: MetricsRegistry
+    ) {
+        registry.gauges(
+            "amas_budget_used_ratio",
+            help: "Spent part of a daily or monthly budget, for the \(budgetsInMetrics) most used budgets.",
+            unit: .ratio, labels: ["holder", "period"],
+            sampledBy: {
+                let tenant = Cluster.defaultTenant
+                let state = cluster.state
+                let quotas = state.quotas(tenant: tenant).filter { !state.isRevoked($0.holder, tenant: tenant) }
+                return router.budgetUse(of: quotas, tenant: tenant).prefix(budgetsInMetrics).map {
+                    MetricSample([$0.holder, $0.period], $0.ratio)
+                }
+            })
+        registry.gauge(
+            "amas_budget_waiting_calls", help: "Model calls on this node that wait for a budget or a token rate.",
+            sampledBy: { Double(router.callsWaitingForBudgets) })
     }
 
     private static func quotaCleanup(on cluster: Cluster) -> LeaderDuty {

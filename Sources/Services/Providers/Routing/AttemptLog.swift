@@ -47,6 +47,13 @@ struct AttemptLog: Sendable {
     /// Of all attempts.
     var cost: MicroUSD { attempts.reduce(.zero) { $0 + $1.cost } }
 
+    /// False if the request only met refusals and limits, which say nothing about other requests.
+    var hasProviderFault: Bool {
+        attempts.contains { attempt in
+            if case .failed(let failure) = attempt.outcome { failure.isFaultOfProvider } else { false }
+        }
+    }
+
     /// Why nothing came, after all of these. A request that somebody could read and nobody took is at fault itself, unless others
     /// failed for reasons of their own.
     var error: RoutingError {

@@ -4,11 +4,11 @@ import Egress
 ///
 /// Providers are asked one after the other; the first answer wins. One that keeps the request waiting for longer than it nearly ever
 /// does may get company (a hedge), where there is an allowance for it. When half of the time that was left has passed, the next one is
-/// asked in any case: one that hangs must not take all of it. When all have failed in ways that may pass, they are asked again after a
+/// asked if hedging allows: one that hangs must not take all of it. When all have failed in ways that may pass, they are asked again after a
 /// random pause, for as long as there is time.
 struct CallPlan: Sendable {
     enum Step: Sendable, Equatable {
-        /// Ask this candidate now. `isHedge`: only for speed, so that it wants an allowance.
+        /// Ask this candidate now. `isHedge`: only for speed.
         case call(Int, isHedge: Bool)
         /// Nothing to do until then, or until something happens; nil: only until something happens.
         case wait(until: ContinuousClock.Instant?)
@@ -32,6 +32,8 @@ struct CallPlan: Sendable {
         case running(since: ContinuousClock.Instant)
         /// Failed in this round, or not available; worth another try from then on.
         case resting(until: ContinuousClock.Instant?)
+        /// The provider will not accept this request before then.
+        case deferred(until: ContinuousClock.Instant)
         /// For this request.
         case out
     }
@@ -48,13 +50,15 @@ struct CallPlan: Sendable {
         var callsAtOnce = 3
         /// Calls for one request, hedges included.
         var calls = 64
+        /// The delay before a denied takeover is considered again.
+        var takeoverDelay: Duration = .seconds(1)
     }
 
     private let candidates: [Candidate]
     private let end: ContinuousClock.Instant
     private let pacing: Pacing
     /// No new round begins after this.
-    private let retryEnd: ContinuousClock.Instant
+    private var retryEnd: ContinuousClock.Instant
     /// The longest that one call keeps the next provider waiting.
     private let longestTurn: Duration?
     private var standings: [Standing]
@@ -67,6 +71,8 @@ struct CallPlan: Sendable {
     private var calls = 0
     private var callsBeforeRound = 0
     private var hasHedged = false
+    /// After a denied takeover, no further call starts beside the running ones until then.
+    private var nextTakeover: ContinuousClock.Instant?
     /// Whoever has been asked is not asked again.
     private var asksOnce: Bool
 
@@ -94,7 +100,10 @@ struct CallPlan: Sendable {
         if let (first, latest, count) = running {
             guard let ready, mayCall(at: now), count < pacing.callsAtOnce else { return .wait(until: nil) }
             let late = latest + min((end - latest) / 2, longestTurn ?? end - latest)
-            if late <= now { return begin(ready, isHedge: false, at: now) }
+            if late <= now {
+                if let nextTakeover, now < nextTakeover { return .wait(until: nextTakeover) }
+                return begin(ready, isHedge: false, at: now)
+            }
             let hedge = hasHedged ? nil : candidates[first.candidate].hedgeAfter.map { first.since + $0 }
             guard let hedge, hedge <= now else { return .wait(until: min(hedge ?? late, late)) }
             hasHedged = true
@@ -108,6 +117,7 @@ struct CallPlan: Sendable {
     /// Nobody is left in this round.
     private mutating func rest(at now: ContinuousClock.Instant) -> Step {
         let moments = standings.compactMap { standing -> ContinuousClock.Instant? in
+            if case .deferred(let until) = standing { return until }
             guard case .resting(let until) = standing else { return nil }
             return until ?? now
         }
@@ -126,6 +136,7 @@ struct CallPlan: Sendable {
         callsBeforeRound = calls
         hasHedged = false
         for position in standings.indices {
+            if case .deferred(let until) = standings[position], until <= now { standings[position] = .ready }
             guard case .resting(let until) = standings[position], until.map({ $0 <= now }) ?? true else { continue }
             standings[position] = .ready
             refusedKeys[position] = 0
@@ -178,6 +189,13 @@ struct CallPlan: Sendable {
         hasHedged = false
     }
 
+    /// The call starts only now, after a wait for its budget. The wait counts neither as slowness nor as retry time.
+    mutating func funded(_ candidate: Int, at now: ContinuousClock.Instant) {
+        guard case .running(let since) = standings[candidate] else { return }
+        retryEnd = min(retryEnd + (now - since), end)
+        standings[candidate] = .running(since: now)
+    }
+
     /// What kept candidates from being called may be over.
     mutating func lookAgain() {
         for position in standings.indices {
@@ -188,6 +206,7 @@ struct CallPlan: Sendable {
 
     /// There is no allowance for a hedge: the call that runs goes on alone.
     mutating func staysAlone(_ candidate: Int) {
+        if case .running(let since) = standings[candidate] { nextTakeover = since + pacing.takeoverDelay }
         calls -= 1
         standings[candidate] = .ready
     }
@@ -210,6 +229,8 @@ struct CallPlan: Sendable {
             // There is something to answer with.
             asksOnce = true
         case .retryable: standings[candidate] = .resting(until: nil)
+        // The provider is not paused for others, so only the plan keeps this request away.
+        case .limited(.request, let wait, _): standings[candidate] = wait.map { .deferred(until: now + $0) } ?? .out
         case .limited, .credential:
             refusedKeys[candidate] += 1
             standings[candidate] = refusedKeys[candidate] < candidates[candidate].keys ? .ready : .resting(until: nil)
@@ -218,7 +239,7 @@ struct CallPlan: Sendable {
             standings[candidate] = .out
             switch cause {
             case .invalid, .contentPolicy: refusals += 1
-            case .unsupported, .accountLimit, .requestSize: break
+            case .unsupported, .accountLimit, .permission, .requestSize: break
             case .contextLength: leaveOut(noLargerThan: candidates[candidate].contextTokens)
             }
         }

@@ -5,11 +5,16 @@ struct HedgeAllowance: Sendable {
     /// Saved up in quiet times, for the moment in which a provider begins to hang.
     private static let most = 20 * 100
 
-    mutating func requestBegan(percent: Int) { hundredths = min(hundredths + percent, Self.most) }
+    mutating func requestBegan(percent: Int) { hundredths = percent == 0 ? 0 : min(hundredths + percent, Self.most) }
 
     /// Whether there is enough for another one.
     var isLeft: Bool { hundredths >= 100 }
 
-    /// Also by those without which a request would be lost: they go out in any case, and fewer go out for speed afterwards.
+    /// A request that may otherwise time out can borrow the rest of one hedge.
+    var allowsTakeover: Bool { hundredths > 0 }
+
+    /// The overtaken call has timed out, so the second one was a failover.
+    mutating func refund() { hundredths = min(hundredths + 100, Self.most) }
+
     mutating func spend() { hundredths = max(hundredths - 100, -Self.most) }
 }

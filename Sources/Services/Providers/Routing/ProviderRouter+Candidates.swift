@@ -9,21 +9,18 @@ extension ProviderRouter {
         let isAllowed: Bool
         let measure: RoutingMeasure
         let plan: CallPlan.Candidate
-
-        /// The estimated cost of the request.
-        var cost: MicroUSD { measure.cost }
     }
 
     func candidates(for call: RoutedCall) throws(RoutingError) -> [Candidate] {
         var (found, strategy) = state.withLock { state in
             state.hedges.requestBegan(percent: state.settings.hedgePercent)
             let gates = state.board.gates
-            let able = gates.indices.compactMap { Self.candidate(at: gates[$0], rank: $0, for: call) }
+            let able = gates.indices.compactMap { Self.candidate(at: gates[$0], rank: $0, for: call, state.settings) }
             return (able, call.options.strategy ?? state.settings.strategy)
         }
         guard !found.isEmpty else { throw .noProvider }
         found.removeAll { !$0.isAllowed }
-        guard !found.isEmpty else { throw call.modelRefusal }
+        guard !found.isEmpty else { throw call.modelRefusal(settings) }
         guard found.count > 1 else { return found }
         if call.options.keepsOrder, let chain = call.options.providers {
             found = chain.compactMap { id in found.first { $0.id == id } }
@@ -37,14 +34,16 @@ extension ProviderRouter {
         return found
     }
 
-    private static func candidate(at gate: ProviderGate, rank: Int, for call: RoutedCall) -> Candidate? {
+    private static func candidate(
+        at gate: ProviderGate, rank: Int, for call: RoutedCall, _ settings: RouterSettings
+    ) -> Candidate? {
         let id = gate.provider.id
         guard call.options.providers?.contains(id) ?? true else { return nil }
         return gate.provider.withModel(call.chosenModel(at: id)) { provider in
             guard let name = call.kind == .embeddings ? provider.embeddingModel : provider.modelName else { return nil }
             let cost = provider.price(of: call.kind).cost(of: call.estimate)
             return Candidate(
-                id: id, modelName: name, weight: provider.weight, isAllowed: call.isAllowed(at: provider),
+                id: id, modelName: name, weight: provider.weight, isAllowed: call.isAllowed(at: provider, settings),
                 measure: RoutingMeasure(rank: rank, expectedTime: gate.latency.expectedTime(call.kind), cost: cost),
                 plan: CallPlan.Candidate(
                     contextTokens: provider.contextTokens, hedgeAfter: gate.latency.hedgeAfter(call.kind),

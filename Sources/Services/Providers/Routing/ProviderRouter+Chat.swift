@@ -32,9 +32,9 @@ extension ProviderRouter {
         let drafts = options.showDraft.map { DraftFollower(show: $0) }
         let won: Won<ChatCompletion>
         do throws(RoutingError) {
-            won = try await route(call) { provider, key, deadlines -> ProviderCall.Answer<ChatCompletion> in
+            won = try await route(call) { provider, key, deadlines, costLimit -> ProviderCall.Answer<ChatCompletion> in
                 let fitted = provider.contextTokens.flatMap { fit?($0) } ?? request
-                let request = self.affordable(fitted, at: provider, options)
+                let request = self.affordable(fitted, at: provider, within: costLimit)
                 var answer = await self.ask(request, provider, key, deadlines, showing: drafts)
                 guard case .success(let completion) = answer.result else { return answer }
                 if answer.usage?.input ?? 0 == 0, answer.usage?.output ?? 0 == 0 {
@@ -73,8 +73,9 @@ extension ProviderRouter {
     public func stream(_ request: ChatRequest, _ options: RoutingOptions) async throws(RoutingError) -> RoutedStream {
         try check(request)
         let call = try call(request, options, .stream)
-        let won = try await route(call) { provider, key, deadlines in
-            await self.open(self.affordable(request, at: provider, options), provider, key, deadlines, until: call.end)
+        let won = try await route(call) { provider, key, deadlines, costLimit in
+            let request = self.affordable(request, at: provider, within: costLimit)
+            return await self.open(request, provider, key, deadlines, until: call.end)
         }
         state.withLock { $0.board.received(won.pass, at: .now) }
         // The stream may last for minutes, so it keeps no reference to the prompt.
@@ -110,7 +111,7 @@ extension ProviderRouter {
         _ won: Won<Value>, _ ending: ProviderGate.Ending, _ record: UsageRecord, _ options: RoutingOptions
     ) {
         finish(won.pass, ending, record, on: options.bill)
-        release(won.reserved, of: options.account)
+        release(won.asked.grant.reservation)
     }
 
     // MARK: Before the calls
@@ -120,6 +121,7 @@ extension ProviderRouter {
     ) throws(RoutingError) -> RoutedCall {
         var call = RoutedCall(options: options, kind: kind, estimate: estimatedUsage(of: request))
         call.conversation = request.messages
+        call.outputLimit = OutputLimit(request)
         guard request.fileCount > 0 else { return call }
         let allowed = permittedProviders(options)
         // Routing reports why there is none.
@@ -150,8 +152,8 @@ extension ProviderRouter {
         guard request.stop.count <= limits.stopSequences else {
             throw .invalidRequest("more than \(limits.stopSequences) stop sequences")
         }
-        if let tokens = request.maximumOutputTokens, !(1...limits.outputTokens).contains(tokens) {
-            throw .invalidRequest("the output token limit must be 1 to \(limits.outputTokens)")
+        if let tokens = request.maximumOutputTokens, !(0...limits.outputTokens).contains(tokens) {
+            throw .invalidRequest("the output token limit must be 0 to \(limits.outputTokens)")
         }
         if let temperature = request.temperature, !(0...2).contains(temperature) {
             throw .invalidRequest("temperature must be 0 to 2")

@@ -30,16 +30,18 @@ extension ProviderRouter {
         var deadlines = provider.deadlines
         (deadlines.firstByte, deadlines.idle, deadlines.total) = (time, time, time)
         let estimate = TokenUsage(input: limits.checkTokens, output: limits.checkTokens)
-        let call = RoutedCall(
+        var call = RoutedCall(
             options: RoutingOptions(account: account), kind: kind == .embeddings ? .embeddings : .unary,
             estimate: estimate)
-        var reserved: Spending?
-        defer { release(reserved, of: account) }
+        call.outputLimit = .answer(limits.checkTokens)
+        var reserved: CallReservation?
+        defer { release(reserved) }
         do throws(RoutingError) {
-            guard call.isAllowed(at: provider) else { throw call.modelRefusal }
+            guard call.isAllowed(at: provider, settings) else { throw call.modelRefusal(settings) }
             if !account.quotas.isEmpty {
-                let cost = provider.price(of: call.kind).cost(of: estimate)
-                reserved = try reserve(cost, inputTokens: estimate.input, for: account)
+                let worst = call.worstCase(at: provider)
+                let spending = Spending(worst, cost: provider.price(of: call.kind).cost(of: worst))
+                reserved = try await reserve(spending, for: account, since: .now, until: .now + time)
             }
         } catch {
             if case .quota(let refusal) = error { return CheckResult(status: .failed, detail: refusal.message) }

@@ -33,12 +33,12 @@ extension ProviderRouter {
     /// What was spent through this node and is not in the log, to be written there in this order. Comes again until
     /// `settleSpending`.
     public func spendingReports(accountsPerReport: Int) -> [SpendingReport] {
-        state.withLock { $0.ledger.report(accountsPerReport: accountsPerReport) }
+        state.withLock { $0.budgets.ledger.report(accountsPerReport: accountsPerReport) }
     }
 
     /// The log has taken the report of this number.
     public func settleSpending(_ number: UInt64) {
-        state.withLock { $0.ledger.settle(number) }
+        state.withLock { $0.budgets.ledger.settle(number) }
     }
 
     /// A provider as operators see it.

@@ -45,7 +45,7 @@ extension ProviderRouter {
             let able = providers.filter { $0.quirks.takesEmbeddingTokens && hooks.acceptsOpaqueContent($0.id) }
             try restrict(&call, to: able, "token arrays; send the texts")
         }
-        let won = try await route(call) { provider, key, deadlines in
+        let won = try await route(call) { provider, key, deadlines, _ in
             await self.ask(batch, provider, key, deadlines)
         }
         finish(won, .succeeded, won.record, options)

@@ -14,9 +14,12 @@ extension ProviderRouter {
             let record = call.record(of: answered.asked, .succeeded, answer.usage)
             log.end(provider, .completed, record)
             return .success(
-                Won(value: value, asked: answered.asked, record: record, attempts: log.attempts, changes: answer.changes))
+                Won(
+                    value: value, asked: answered.asked, record: record, attempts: log.attempts, changes: answer.changes
+                ))
         case .failure(let failure):
             let closed = close(answered, failure, for: call, on: call.options.bill)
+            release(answered.asked.grant.reservation)
             if closed.isFault { blame.add(pass, failure) }
             log.end(provider, .failed(failure), closed.record)
             logger.info(
@@ -30,14 +33,26 @@ extension ProviderRouter {
     /// The request's bill has an estimate of it already.
     func closeUnheard<Value>(_ answered: Answered<Value>, for call: RoutedCall) {
         let (asked, answer) = (answered.asked, answered.answer)
+        let record: UsageRecord
         switch answer.result {
         case .success:
             if call.kind == .stream { state.withLock { $0.board.received(asked.pass, at: .now) } }
-            let record = call.record(of: asked, .succeeded, answer.usage ?? presumedUsage(of: call))
+            record = call.record(of: asked, .succeeded, answer.usage ?? presumedUsage(of: call))
             finish(asked.pass, .succeeded, record, on: nil)
         case .failure(let failure):
-            if close(answered, failure, for: call, on: nil).isFault { count([asked.pass]) }
+            let closed = close(answered, failure, for: call, on: nil)
+            record = closed.record
+            if closed.isFault { count([asked.pass]) }
+            if case .retryable(.timeout, _) = failure { state.withLock { $0.hedges.refund() } }
         }
+        release(asked.grant.reservation)
+        let excess = record.cost - estimate(ofRunning: asked, for: call).cost
+        if excess > .zero { call.options.onLateCost?(excess) }
+    }
+
+    /// What the request's bill gets for a call that outlasts the request.
+    func estimate(ofRunning asked: AskedProvider, for call: RoutedCall) -> UsageRecord {
+        call.record(of: asked, .givenUp, presumedUsage(of: call))
     }
 
     /// Gives back the pass of a call that brought no answer.

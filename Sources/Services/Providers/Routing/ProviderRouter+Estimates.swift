@@ -13,9 +13,7 @@ extension ProviderRouter {
         let usage = estimatedUsage(of: request)
         return providers(allowedBy: options).map { provider in
             let price = provider.price(of: .unary)
-            let output =
-                request.maximumOutputTokens ?? provider.defaultOutputTokens ?? ProviderConfiguration.assumedOutputTokens
-            let longest = TokenUsage(input: usage.input, output: output)
+            let longest = usage.worstCase(output: OutputLimit(request).tokens(at: provider))
             return CostEstimate(expected: price.cost(of: usage), worstCase: price.cost(of: longest))
         }
     }
@@ -24,16 +22,16 @@ extension ProviderRouter {
     public func estimatedCosts(of request: EmbeddingRequest, _ options: RoutingOptions) -> [CostEstimate] {
         let usage = TokenUsage(input: request.tokenCounts.reduce(0, +), output: 0)
         return providers.filter { options.providers?.contains($0.id) ?? true }.map { provider in
-            let cost = provider.price(of: .embeddings).cost(of: usage)
-            return CostEstimate(expected: cost, worstCase: cost)
+            let price = provider.price(of: .embeddings)
+            return CostEstimate(expected: price.cost(of: usage), worstCase: price.cost(of: usage.worstCase(output: 0)))
         }
     }
 
-    /// Limits the response to what `options.hardCostLimit` pays for at this provider.
+    /// Limits the response to what `limit` pays for at this provider.
     func affordable(
-        _ request: ChatRequest, at provider: ProviderConfiguration, _ options: RoutingOptions
+        _ request: ChatRequest, at provider: ProviderConfiguration, within limit: MicroUSD?
     ) -> ChatRequest {
-        guard let limit = options.hardCostLimit, request.maximumOutputTokens == nil else { return request }
+        guard let limit, request.maximumOutputTokens == nil else { return request }
         let price = provider.price(of: .unary)
         let input = request.estimatedTokens
         let longest = provider.defaultOutputTokens ?? ProviderConfiguration.assumedOutputTokens
@@ -48,7 +46,9 @@ extension ProviderRouter {
 
     func estimatedUsage(of request: ChatRequest) -> TokenUsage {
         let output = request.maximumOutputTokens ?? request.answerTokens ?? limits.estimatedOutputTokens
-        return TokenUsage(input: request.estimatedTokens, output: output)
+        var usage = TokenUsage(input: request.estimatedTokens, output: output)
+        usage.tier = request.requestedTier
+        return usage
     }
 
     /// The allowed providers that may get content which cannot be redacted, in the order of the options.

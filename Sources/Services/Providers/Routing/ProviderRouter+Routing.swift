@@ -8,6 +8,7 @@ struct RoutedCall: Sendable {
     var kind: ProviderGate.CallKind
     /// What it may use, estimated.
     var estimate: TokenUsage
+    var outputLimit = OutputLimit.unlimited
     /// Supplies the affinity if the options have none.
     var conversation: [ChatMessage] = []
     /// When its time is up.
@@ -29,6 +30,8 @@ struct AskedProvider: Sendable {
     var pass: ProviderGate.Pass
     /// See ``CallPlan/failed(_:_:hadFullTime:at:)``.
     var hasFullTime: Bool
+    /// Its reservation is released after the call is booked.
+    var grant: AttemptFunding.Grant
 }
 
 /// What came of it.
@@ -45,25 +48,26 @@ struct Won<Value: Sendable>: Sendable {
     var record: UsageRecord
     var attempts: [ProviderAttempt]
     var changes: RequestChanges
-    /// To be given back as well, see ``ProviderRouter/release(_:of:)``.
-    var reserved: Spending?
 
     var provider: ProviderConfiguration { asked.provider }
     var pass: ProviderGate.Pass { asked.pass }
 }
 
 extension ProviderRouter {
+    /// The last argument is the cost at which the response must be cut.
     typealias Ask<Value> =
-        @Sendable (ProviderConfiguration, ProviderKey?, EgressDeadlines) async -> ProviderCall.Answer<Value>
+        @Sendable (ProviderConfiguration, ProviderKey?, EgressDeadlines, MicroUSD?) async -> ProviderCall.Answer<Value>
 
     /// Plays a ``CallPlan``: asks whom it names, tells it what came of that.
     func route<Value: Sendable>(
         _ call: RoutedCall, _ ask: @escaping Ask<Value>
     ) async throws(RoutingError) -> Won<Value> {
         let candidates = try candidates(for: call)
-        let reserved = try reserve(
-            candidates.first?.cost ?? .zero, inputTokens: call.estimate.input, for: call.options.account)
-        let isOutage = state.withLock { $0.fruitlessRequests >= $0.settings.breaker.failuresInRow }
+        let (isOutage, hasLimits) = state.withLock {
+            ($0.fruitlessRequests >= $0.settings.breaker.failuresInRow, $0.settings.hasSpendingLimits)
+        }
+        var funding = AttemptFunding(for: call, router: self, hasConfiguredLimits: hasLimits)
+        var refusal: RoutingError?
         var plan = CallPlan(
             candidates.map(\.plan), until: call.end, asksOnce: isOutage,
             retryTime: call.options.retryTime.map { (.now, $0) }, seed: UInt64(truncatingIfNeeded: call.end.hashValue))
@@ -77,25 +81,56 @@ extension ProviderRouter {
         routing: while won == nil, !Task.isCancelled {
             switch plan.next(at: .now) {
             case .call(let position, let isHedge):
-                guard !isHedge || state.withLock({ $0.hedges.isLeft }) else {
+                let id = candidates[position].id
+                let isAlone = asked.isEmpty
+                guard isAlone || state.withLock({ isHedge ? $0.hedges.isLeft : $0.hedges.allowsTakeover }) else {
                     plan.staysAlone(position)
                     continue
                 }
+                var grant = AttemptFunding.Grant()
+                if funding != nil {
+                    guard let provider = providers.first(where: { $0.id == id })?.serving(call.chosenModel(at: id))
+                    else {
+                        log.skip(id, "", .disabled, until: nil)
+                        plan.passedOver(position, until: nil, isFinal: true)
+                        continue
+                    }
+                    switch await funding?.fund(call, at: provider, spent: log.cost, beside: asked.map(\.grant)) {
+                    case .granted(let granted):
+                        grant = granted
+                        plan.funded(position, at: .now)
+                    case .tooExpensive where isAlone:
+                        log.skip(id, provider.model, .budget, until: nil)
+                        plan.passedOver(position, until: nil, isFinal: true)
+                        continue
+                    case .refused(let error) where isAlone:
+                        refusal = error
+                        break routing
+                    case .tooExpensive, .refused, nil:
+                        plan.staysAlone(position)
+                        continue
+                    }
+                    if Task.isCancelled {
+                        release(grant.reservation)
+                        break routing
+                    }
+                }
                 let hasFullTime = call.kind != .stream || plan.isLastResort(position)
-                switch admit(candidates[position].id, call, spent: log.cost, hasFullTime: hasFullTime) {
+                switch admit(id, call, hasFullTime: hasFullTime) {
                 case .admitted(let provider, let pass, let deadlines):
-                    if !asked.isEmpty {
+                    if !isAlone {
                         state.withLock { $0.hedges.spend() }
                         hooks.observe(.hedge)
                     }
                     let this = AskedProvider(
                         position: position, provider: provider, pass: pass,
-                        hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime)
+                        hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime,
+                        grant: grant)
                     asked.append(this)
                     calls.begin {
                         let step = call.options.account.attribution?.step
                         var answer = await call.kind.traced(provider, step: step) {
-                            await ask(provider, pass.key, deadlines)
+                            await ask(provider, pass.key, deadlines, this.grant.costLimit)
                         }
                         if case .failure(let failure) = answer.result {
                             answer.result = .failure(await self.verified(failure, of: this, until: call.end))
@@ -103,7 +138,8 @@ extension ProviderRouter {
                         return Answered(asked: this, answer: answer)
                     }
                 case .refused(let model, let reason, let until):
-                    log.skip(candidates[position].id, model, reason, until: until)
+                    release(grant.reservation)
+                    log.skip(id, model, reason, until: until)
                     plan.passedOver(position, until: until, isFinal: reason.isFinal)
                 }
             case .wait(let moment):
@@ -126,7 +162,7 @@ extension ProviderRouter {
         count(blame.judge(isAnswered: won != nil))
         calls.leave(cancelling: won == nil)
         for slower in asked {
-            let estimate = call.record(of: slower, .givenUp, presumedUsage(of: call))
+            let estimate = estimate(ofRunning: slower, for: call)
             log.end(slower.provider, .overtaken, estimate)
             call.options.bill?.add(estimate)
         }
@@ -134,16 +170,14 @@ extension ProviderRouter {
             hooks.observe(.attempt(attempt))
         }
         let isAnswered = won != nil
-        if isAnswered || !Task.isCancelled {
+        if isAnswered || (!Task.isCancelled && refusal == nil && log.hasProviderFault) {
             state.withLock { $0.fruitlessRequests = isAnswered ? 0 : $0.fruitlessRequests + 1 }
         }
         if var won {
             won.attempts = log.attempts
-            won.reserved = reserved
             return won
         }
-        release(reserved, of: call.options.account)
-        throw Task.isCancelled ? RoutingError.cancelled(log.attempts) : log.error
+        throw Task.isCancelled ? RoutingError.cancelled(log.attempts) : refusal ?? log.error
     }
 
     // MARK: Before a call
@@ -163,18 +197,13 @@ extension ProviderRouter {
         case refused(model: String, Unavailability, until: ContinuousClock.Instant?)
     }
 
-    /// - Parameter spent: on the attempts before.
-    private func admit(_ id: ProviderID, _ call: RoutedCall, spent: MicroUSD, hasFullTime: Bool) -> Admission {
+    private func admit(_ id: ProviderID, _ call: RoutedCall, hasFullTime: Bool) -> Admission {
         state.withLock { state in
             // The configuration may have changed since the request began.
             guard let position = state.board.position(of: id),
                 let provider = state.board.gates[position].provider.serving(call.chosenModel(at: id))
             else {
                 return .refused(model: "", .disabled, until: nil)
-            }
-            if let most = call.options.maximumCost, spent + provider.price(of: call.kind).cost(of: call.estimate) > most
-            {
-                return .refused(model: provider.model, .budget, until: nil)
             }
             let tokens = call.estimate.input + call.estimate.output
             switch state.board.admit(

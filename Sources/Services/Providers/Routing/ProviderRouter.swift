@@ -13,9 +13,8 @@ public final class ProviderRouter: Sendable {
         var settings: RouterSettings
         var cache: ResponseCache
         var learned: [DeploymentID: LearnedQuirks] = [:]
-        var ledger = SpendingLedger()
+        var budgets: BudgetKeeper
         var usageObserver: (@Sendable (UsageRecord) -> Void)?
-        var tokenBuckets: [Quota.Holder: TokenBucket] = [:]
         var hedges = HedgeAllowance()
         /// Requests one after the other to which nobody had an answer. When providers fail alike no circuit opens, so that requests must
         /// not use up their time in vain.
@@ -28,10 +27,10 @@ public final class ProviderRouter: Sendable {
         public var outgoing: @Sendable (ChatRequest, ProviderID) throws(ProviderFailure) -> ChatRequest
         /// Whether a provider may receive what cannot be redacted: images and token arrays.
         public var acceptsOpaqueContent: @Sendable (ProviderID) -> Bool
-        /// What the log says was spent today: by the account, and by its whole tenant.
-        public var spentToday: @Sendable (SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD)
-        /// What the log has counted for a key or team of a tenant.
-        public var used: @Sendable (String, Quota.Holder) -> Quota.Used
+        /// The current state of the log. It is called under the router's lock.
+        public var spendingLog: @Sendable () -> any SpendingLog
+        /// Calls wait for a budget, so `planBudgets` may have something to do. Must not wait.
+        public var budgetIsAwaited: @Sendable () -> Void
         /// Something that all nodes should know. Called on the thread that found out: must not wait.
         public var notice: @Sendable (ProviderNotice) -> Void
         /// Called wherever something is to be counted: must not wait.
@@ -42,17 +41,15 @@ public final class ProviderRouter: Sendable {
                 (request, _) throws(ProviderFailure) in request
             },
             acceptsOpaqueContent: @escaping @Sendable (ProviderID) -> Bool = { _ in true },
-            spentToday: @escaping @Sendable (SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD) = { _ in
-                (.zero, .zero)
-            },
-            used: @escaping @Sendable (String, Quota.Holder) -> Quota.Used = { _, _ in Quota.Used() },
+            spendingLog: @escaping @Sendable () -> any SpendingLog = { EmptySpendingLog() },
+            budgetIsAwaited: @escaping @Sendable () -> Void = {},
             notice: @escaping @Sendable (ProviderNotice) -> Void = { _ in },
             observe: @escaping @Sendable (RouterEvent) -> Void = { _ in }
         ) {
             self.outgoing = outgoing
             self.acceptsOpaqueContent = acceptsOpaqueContent
-            self.spentToday = spentToday
-            self.used = used
+            self.spendingLog = spendingLog
+            self.budgetIsAwaited = budgetIsAwaited
             self.notice = notice
             self.observe = observe
         }
@@ -80,7 +77,8 @@ public final class ProviderRouter: Sendable {
         state = Mutex(
             State(
                 board: ProviderBoard(Self.ordered(providers), policy: settings.breaker, run: run, at: .now),
-                settings: settings, cache: ResponseCache(capacityBytes: settings.cacheBytes, logger: logger)))
+                settings: settings, cache: ResponseCache(capacityBytes: settings.cacheBytes, logger: logger),
+                budgets: BudgetKeeper(node: run.node)))
     }
 
     /// Another configuration, from the next request on. What is known of providers that stay as they are is kept.

@@ -4,6 +4,10 @@ public struct RouterSettings: Sendable, Hashable {
     public var breaker = BreakerPolicy()
     /// Of all requests, how many in a hundred may be sent to a second provider because the first keeps them waiting.
     public var hedgePercent = 5
+    /// The time for all attempts of a client's request that sets none.
+    public var timeout = Duration.seconds(120)
+    /// Refuses models without a price for every caller.
+    public var requiresPrices = false
     /// For answers that callers ask to be kept; 0: none are.
     public var cacheBytes = 32 << 20
     /// What one principal may spend in a day (UTC); nil: no limit.
@@ -18,4 +22,8 @@ public struct RouterSettings: Sendable, Hashable {
     public var aliases: [String: ModelAlias] = [:]
 
     public init() {}
+
+    var hasSpendingLimits: Bool {
+        dailyLimit != nil || dailyLimitPerPrincipal != nil || dailyLimitPerKey != nil || !dailyLimitsByKey.isEmpty
+    }
 }

@@ -25,6 +25,10 @@ public struct RoutingOptions: Sendable {
     public var maximumCost: MicroUSD?
     /// A request without an output limit gets one if its longest response would cost more than this.
     public var hardCostLimit: MicroUSD?
+    /// Covers each attempt, and sets the amount of its `hardCostLimit`.
+    public var taskBudget: (any SharedTaskBudget)?
+    /// Receives what a call that outlasted its request has cost above its estimate on the bill.
+    public var onLateCost: (@Sendable (MicroUSD) -> Void)?
     /// The maximum age of a cached response to the same request. Nil bypasses the cache.
     public var cacheLifetime: Duration?
     /// Makes a whole response arrive as a stream, and receives its text so far. After a failover the text starts again.

@@ -61,7 +61,7 @@ final class RunningCalls<Ending: Sendable>: Sendable {
         for ending in last.endings { unheard(ending) }
     }
 
-    private func deliver(_ ending: Ending) {
+    func deliver(_ ending: Ending) {
         let (hasLeft, reader) = state.withLock { state in
             if !state.hasLeft { state.endings.append(ending) }
             return (state.hasLeft, state.reader.take())

@@ -59,14 +59,17 @@ struct SpendingLedger: Sendable {
     }
 
     /// What a counter of the log lacks so far.
-    func sums(of counter: SpendingCounter, tenant: String) -> (booked: Spending, reserved: Spending) {
+    /// - Parameter last: the number of the last report that the log has.
+    func sums(
+        of counter: SpendingCounter, tenant: String, afterReport last: UInt64
+    ) -> (booked: Spending, reserved: Spending) {
         func sum(_ amounts: [Payer: Spending]) -> Spending {
             var sum = Spending()
             for (payer, amount) in amounts where payer.tenant == tenant && payer.adds(to: counter) { sum.add(amount) }
             return sum
         }
         var booked = sum(pending)
-        for report in reports where report.tenant == tenant + counter.tenantSuffix {
+        for report in reports where report.number > last && report.tenant == tenant + counter.tenantSuffix {
             if let name = counter.name {
                 booked.add(report.spending[name] ?? Spending())
             } else {

@@ -45,11 +45,13 @@ enum SpendingCounter: Hashable {
     case directCalls(keyID: String)
     case quota(Quota.Holder)
 
+    static let keysSuffix = ".keys"
+
     /// Each kind has a tenant of its own, so that the sum over all users counts a call once.
     var tenantSuffix: String {
         switch self {
         case .allUsers, .user: ""
-        case .directCalls: ".keys"
+        case .directCalls: Self.keysSuffix
         case .quota: Quota.tenantSuffix
         }
     }

@@ -11,7 +11,7 @@ extension ProviderRouter {
     func book(_ record: UsageRecord, on bill: Bill?) {
         let observer = state.withLock { state in
             if let usage = record.usage {
-                state.ledger.book(Spending(usage, cost: record.cost), to: Payer(record.account))
+                state.budgets.ledger.book(Spending(usage, cost: record.cost), to: Payer(record.account))
             }
             return state.usageObserver
         }

@@ -44,6 +44,8 @@ public struct Quota: Sendable, Equatable {
     public var limits = UsageLimits()
     /// The IDs of the keys that this key has replaced.
     public var predecessors: [String] = []
+    /// The revision of its document; 0 if it is not stored.
+    public var revision: UInt64 = 0
 
     public init(of holder: Holder) { self.holder = holder }
 

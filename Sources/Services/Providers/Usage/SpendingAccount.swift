@@ -12,13 +12,17 @@ public struct SpendingAccount: Sendable {
     }
 
     var quotas: [Quota] { attribution?.quotas ?? [] }
+    var requiresPrices: Bool { quotas.contains { $0.limits.requiresPrices } }
 
     /// Whether the limits of the account's keys and team allow the model with this name.
     public func allows(model: String) -> Bool { quotas.allSatisfy { $0.limits.allows(model: model) } }
 
     /// The limits may list a chat model under either of its names.
     public func allows(chatModelOf provider: ProviderConfiguration) -> Bool {
-        quotas.allSatisfy { $0.limits.allows(model: provider.model) || $0.limits.allows(model: provider.modelName) }
+        if requiresPrices, !provider.price(of: .unary).isKnown { return false }
+        return quotas.allSatisfy {
+            $0.limits.allows(model: provider.model) || $0.limits.allows(model: provider.modelName)
+        }
     }
 }
 

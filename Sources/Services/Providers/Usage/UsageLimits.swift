@@ -5,6 +5,8 @@ public struct UsageLimits: Sendable, Equatable {
     public var tokensPerMinute: Int?
     /// Model names. A final `*` matches any rest.
     public var models: [String]?
+    /// Refuses models without a price, which would pass any budget.
+    public var requiresPrices = false
 
     public init() {}
 
@@ -18,6 +20,7 @@ public struct UsageLimits: Sendable, Equatable {
         result.daily = [daily, other.daily].compactMap(\.self).min()
         result.monthly = [monthly, other.monthly].compactMap(\.self).min()
         result.tokensPerMinute = [tokensPerMinute, other.tokensPerMinute].compactMap(\.self).min()
+        result.requiresPrices = requiresPrices || other.requiresPrices
         if models != nil || other.models != nil {
             let patterns = Set(models ?? []).union(other.models ?? [])
             result.models = patterns.filter { allows(model: $0) && other.allows(model: $0) }.sorted()

@@ -32,9 +32,8 @@ struct RouterMoneyTests {
         let cheap = settings("cheap", at: server, change: price(0, 1))
         var limits = RouterSettings()
         limits.dailyLimitPerPrincipal = MicroUSD(1_000_000)
-        let hooks = ProviderRouter.Hooks(spentToday: { account in
-            (account.principal == "rich" ? .zero : MicroUSD(999_995), .zero)
-        })
+        let log = TestSpendingLog(spent: [account.principal: MicroUSD(999_995)])
+        let hooks = ProviderRouter.Hooks(spendingLog: { log })
         try await withRouter([dear, cheap], limits, hooks: hooks) { router in
             var options = RoutingOptions(account: account)
             options.maximumCost = MicroUSD(10_000)
@@ -49,7 +48,7 @@ struct RouterMoneyTests {
         }
     }
 
-    @Test("many requests at once spend no more than one after the other")
+    @Test("requests wait for the reservations of others, and a cancelled one leaves the queue")
     func reservation() async throws {
         let gate = Gate()
         let server = try LoopbackServer { connection, _ in
@@ -60,24 +59,22 @@ struct RouterMoneyTests {
         defer { server.stop() }
         var limits = RouterSettings()
         limits.dailyLimitPerPrincipal = MicroUSD(1_000_000)
-        // An answer of which nobody knows the length is taken to cost 0.4 dollars.
+        var bounded = question
+        bounded.maximumOutputTokens = 1_000
+        let request = bounded
+        // Each request reserves 0.4 dollars.
         try await withRouter([settings("a", at: server, change: price(0, 400))], limits) { router in
-            let refusals = Journal<String>()
-            await withTaskGroup(of: Void.self) { group in
-                for _ in 0..<10 {
-                    group.addTask {
-                        do throws(RoutingError) {
-                            _ = try await router.complete(question, RoutingOptions(account: account))
-                        } catch {
-                            refusals.add("\(error)")
-                        }
-                    }
-                }
-                while refusals.events.count < 7 { try? await Task.sleep(for: .milliseconds(5)) }
-                gate.open()
+            let calls = (0..<10).map { _ in
+                Task { try await router.complete(request, RoutingOptions(account: account)) }
             }
-            #expect(refusals.events.count == 7)
-            _ = try await router.complete(question, RoutingOptions(account: account))
+            while router.callsWaitingForBudgets < 7 { try await Task.sleep(for: .milliseconds(5)) }
+            let leaving = Task { try await router.complete(request, RoutingOptions(account: account)) }
+            while router.callsWaitingForBudgets < 8 { try await Task.sleep(for: .milliseconds(5)) }
+            leaving.cancel()
+            await #expect(throws: RoutingError.cancelled([])) { try await leaving.value }
+            #expect(router.callsWaitingForBudgets == 7)
+            gate.open()
+            for call in calls { #expect(try await call.value.cost == MicroUSD(4_000)) }
         }
     }
 

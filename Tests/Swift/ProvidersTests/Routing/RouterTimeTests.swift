@@ -60,6 +60,34 @@ struct RouterTimeTests {
         }
     }
 
+    @Test("slow calls go to a second provider only as often as hedging allows", arguments: [(0, 0), (5, 1), (100, 3)])
+    func takeovers(percent: Int, expected: Int) async throws {
+        let gate = Gate()
+        let received = Journal<Int>()
+        let servers = try (0..<2).map { number in
+            try LoopbackServer { connection, _ in
+                received.add(number)
+                gate.wait()
+                try connection.respond(200, openAIAnswer)
+                return .keep
+            }
+        }
+        defer { for server in servers { server.stop() } }
+        var limits = RouterSettings()
+        limits.hedgePercent = percent
+        var hurried = RoutingOptions(account: account)
+        hurried.retryTime = .milliseconds(50)
+        let options = hurried
+        try await withRouter([settings("a", at: servers[0]), settings("b", at: servers[1])], limits) { router in
+            let calls = (0..<3).map { _ in Task { try await router.complete(question, options) } }
+            while received.events.count < 3 + expected { try await Task.sleep(for: .milliseconds(5)) }
+            try await Task.sleep(for: .milliseconds(300))
+            gate.open()
+            for call in calls { _ = try await call.value }
+            #expect(received.events.count == 3 + expected)
+        }
+    }
+
     @Test("who gives a provider little time does not close it to those who have more")
     func shortBudget() async throws {
         let server = try LoopbackServer { connection, _ in

@@ -1,0 +1,90 @@
+import Synchronization
+
+/// Enforces the configured spending limits and the quotas of keys and teams.
+extension ProviderRouter {
+    /// Reserves the worst case of one provider call. The caller releases it once the real usage is booked.
+    /// - Parameters:
+    ///   - since: the start of the request, which is its place in the queue.
+    ///   - deadline: the end of the wait for other reservations; nil does not wait.
+    func reserve(
+        _ worstCase: Spending, for account: SpendingAccount, since: ContinuousClock.Instant,
+        until deadline: ContinuousClock.Instant?
+    ) async throws(RoutingError) -> CallReservation {
+        let call = CallReservation(payer: Payer(account), worstCase: worstCase)
+        let verdict = withBudgets { keeper, context in
+            // The limits may have changed since the request began.
+            let quotas = account.quotas.map { context.log.refreshed($0, tenant: account.tenant) }
+            return keeper.admit(call, quotas: quotas, context)
+        }
+        switch verdict {
+        case .admitted: return call
+        case .refused(let error): throw error
+        case .blocked(let budget):
+            guard let deadline, let result = await wait(with: call, account.quotas, since: since, until: deadline)
+            else { throw budget.refusalWhileReserved }
+            return try result.get()
+        }
+    }
+
+    /// Returns nil at the deadline, after a cancellation, and if the queue is full.
+    private func wait(
+        with call: CallReservation, _ quotas: [Quota], since: ContinuousClock.Instant,
+        until deadline: ContinuousClock.Instant
+    ) async -> Result<CallReservation, RoutingError>? {
+        // A call can be admitted just as its client leaves.
+        let inbox = RunningCalls<Result<CallReservation, RoutingError>>(on: nil) { self.release(try? $0.get()) }
+        let waiter = BudgetKeeper.Waiter(call: call, quotas: quotas, since: since, resume: { inbox.deliver($0) })
+        guard let ticket = state.withLock({ $0.budgets.enqueue(waiter) }) else { return nil }
+        admitWaitingCalls()
+        hooks.budgetIsAwaited()
+        while !Task.isCancelled, ContinuousClock.now < deadline {
+            if let result = await inbox.next(until: deadline, alarms) { return result }
+        }
+        state.withLock { $0.budgets.withdraw(ticket, of: call) }
+        inbox.leave(cancelling: false)
+        return nil
+    }
+
+    func release(_ reservation: CallReservation?) {
+        guard let reservation else { return }
+        let isAwaited = state.withLock { state in
+            state.budgets.ledger.release(reservation.worstCase, of: reservation.payer)
+            return !state.budgets.queues.isEmpty
+        }
+        guard isAwaited else { return }
+        admitWaitingCalls()
+        hooks.budgetIsAwaited()
+    }
+
+    /// The waiting calls are decided first, so that `body` takes nothing that is theirs.
+    private func withBudgets<Value: Sendable>(_ body: (inout BudgetKeeper, BudgetKeeper.Context) -> Value) -> Value {
+        let (decisions, value) = state.withLock { state -> ([BudgetKeeper.Decision], Value) in
+            let context = BudgetKeeper.Context(log: hooks.spendingLog(), settings: state.settings, now: .now)
+            let decisions = state.budgets.decideWaiters(context)
+            return (decisions, body(&state.budgets, context))
+        }
+        for decision in decisions { decision.deliver() }
+        return value
+    }
+
+    // MARK: For the cluster
+
+    /// Call this regularly: the log and the time change what is left of a budget.
+    public func admitWaitingCalls() { withBudgets { _, _ in } }
+
+    /// Call this regularly, but only when every change of the previous plan is applied or can no longer be.
+    public func planBudgets() -> BudgetPlan { withBudgets { $0.plan($1) } }
+
+    /// For a node that stops: the changes that return its unused shares.
+    public func surrenderBudgets() -> [BudgetShares] { withBudgets { $0.surrender($1) } }
+
+    /// Call this about once a second with all quotas, so that tokens used on other nodes count from when they were used.
+    public func sampleTokens(of quotas: [Quota], tenant: String) {
+        let rates = quotas.flatMap { Budget.all(of: $0, tenant: tenant) }.filter { $0.kind == .tokenRate }
+        withBudgets { $0.sampleTokens(of: rates, $1) }
+    }
+
+    public var callsWaitingForBudgets: Int {
+        state.withLock { state in state.budgets.queues.values.reduce(0) { $0 + $1.count } }
+    }
+}
