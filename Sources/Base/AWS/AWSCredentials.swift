@@ -39,13 +39,17 @@ public struct AWSCredentials: Sendable, Hashable {
     public func sign(_ request: inout EgressRequest, service: String, region: String, at time: WallTime) {
         let timestamp = String(time.rfc3339.prefix { $0 != "." }).filter { $0 != "-" && $0 != ":" } + "Z"
         let digest = Hexadecimal.text(Digest.sha256(request.body))
-        // The canonical request lists the headers in alphabetical order.
         var added = [HTTPHeader("x-amz-content-sha256", digest), HTTPHeader("x-amz-date", timestamp)]
         if let sessionToken { added.append(HTTPHeader("x-amz-security-token", secret: sessionToken)) }
         let endpoint = request.url.endpoint
         let host = endpoint.description.dropFirst("\(endpoint.scheme.rawValue)://".count)
         var headers = [HTTPHeader("host", String(host))] + added
-        if let checksum = request.headers["Content-MD5"] { headers.insert(HTTPHeader("content-md5", checksum), at: 0) }
+        for header in request.headers {
+            let name = header.name.lowercased()
+            guard name == "content-md5" || name.hasPrefix("x-amz") else { continue }
+            headers.append(HTTPHeader(name, header.value.split(separator: " ").joined(separator: " ")))
+        }
+        headers.sort { $0.name < $1.name }
         let names = headers.map(\.name).joined(separator: ";")
         let canonicalRequest = """
             \(request.method.rawValue)

@@ -29,6 +29,8 @@ struct ProvidersCommand: ParsableCommand {
             }
             let head = ["PROVIDER", "TIER", "STATE", "CIRCUIT", "KEYS", "ANSWERS", "FAILURES", "P50", "USD", "MODEL"]
             Terminal.output(Terminal.table([head] + rows))
+            for line in (body["providers"]?.arrayValue ?? []).flatMap(ProviderPrinting.pauses) { Terminal.output(line) }
+            if let note = body["providers"]?[0]?["cost_note"]?.stringValue { Terminal.error("USD: \(note)") }
         }
     }
 

@@ -98,7 +98,7 @@ export function Providers(): ReactElement {
 }
 
 function Description({ provider, position }: { provider: Provider; position: number }): ReactElement {
-  const { breaker, keys = [] } = provider;
+  const { breaker, keys = [], paused_models: pauses = [] } = provider;
   return (
     <>
       <span className="strong">
@@ -118,8 +118,13 @@ function Description({ provider, position }: { provider: Provider; position: num
           )}
         </span>
       )}
+      {pauses.map(({ model, key, limited_until }) => (
+        <span key={`${model} ${key}`} className="small error block">
+          {model} is rate limited{key && ` for key ${key}`}. Next call: <Time value={limited_until} />.
+        </span>
+      ))}
       {keys
-        .filter((key) => key.state !== "ok")
+        .filter(({ key, state }) => state === "disabled" || (state === "limited" && !pauses.some((p) => p.key === key)))
         .map((key) => (
           <span key={key.key} className="small error block">
             Key {key.key}: {key.problem ?? "rate limited"}

@@ -77,8 +77,17 @@ package struct ModelChoice {
         let own =
             [automatic] + RoutingStrategy.allCases.map { "amas/\($0.rawValue)" }
             + aliases.filter { chain($0.value, among: able, models: models) != nil }.keys.sorted()
-        return own.map { ($0, "amas") }
-            + able.flatMap { provider in models(provider).map { ("\(provider.id)/\($0)", provider.id.text) } }
+        var names: [(name: String, owner: String)] = own.map { ($0, "amas") }
+        for provider in able {
+            var seen: Set<String> = []
+            for model in models(provider) {
+                let isPublic = ProviderConfiguration.publicName(of: model) == model
+                let name = isPublic ? model : provider.serving(model)?.modelName
+                guard let name, seen.insert(name).inserted else { continue }
+                names.append(("\(provider.id)/\(name)", provider.id.text))
+            }
+        }
+        return names
     }
 }
 

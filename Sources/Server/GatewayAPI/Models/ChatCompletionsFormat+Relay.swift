@@ -34,7 +34,7 @@ extension ChatCompletionsFormat {
         node.fill("model", with: .string(model))
     }
 
-    private static func repairUsage(_ node: inout JSONNode, _ usage: TokenUsage?) {
+    static func repairUsage(_ node: inout JSONNode, _ usage: TokenUsage?) {
         guard let usage else { return }
         node.fill("usage", with: [:])
         node.edit("usage") { counts in

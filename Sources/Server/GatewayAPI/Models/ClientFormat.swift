@@ -33,6 +33,12 @@ struct ModelRequest: Sendable {
 
     /// Keeps a parameter for providers of the client's dialect if it is one of `allowed`, and drops it otherwise.
     mutating func forward(_ name: String, _ value: JSONValue, to dialect: Dialect, ifAmong allowed: Set<String>) {
+        if name == "reasoning_effort", let effort = value.stringValue.flatMap(ReasoningEffort.init(rawValue:)),
+            allowed.contains(name)
+        {
+            chat.effort = effort
+            return
+        }
         // The faster tiers cost more than the configured prices.
         let isDearer = name == "service_tier" && !["auto", "default", "flex"].contains(value.stringValue)
         guard allowed.contains(name), !isDearer else { return dropped.append(name) }
@@ -55,6 +61,7 @@ protocol ClientFormat: Sendable {
     associatedtype Relay: StreamEncoder
 
     static var dialect: Dialect { get }
+    static var operation: OriginalRequest.Operation { get }
 
     init(_ members: [JSONMember]) throws(Problem)
     var request: ModelRequest { get }
@@ -64,6 +71,10 @@ protocol ClientFormat: Sendable {
     func repair(_ response: inout JSONNode, _ completion: ChatCompletion, _ identity: ResponseIdentity)
     /// Returns the encoder for a provider's own stream.
     func relay(model: String, _ identity: ResponseIdentity, restorer: PlaceholderRestorer?) -> Relay
+}
+
+extension ClientFormat {
+    static var operation: OriginalRequest.Operation { .chat }
 }
 
 /// Encodes a streamed response as server-sent events.

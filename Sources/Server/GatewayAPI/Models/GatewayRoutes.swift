@@ -74,6 +74,19 @@ package struct GatewayRoutes: RouteGroup, RequestHandler {
                 headers: options, body: .json(schema: "ResponseRequest", isOptional: false),
                 responses: [.init(200, "The response.", schema: "ModelResponse", streams: true)],
                 handler: { call throws(Problem) in try await chat(call, as: ResponsesFormat.self) }),
+            Route(
+                method: .post, path: "/v1/responses/compact", access: .needs(.useProviders), traits: modelCall,
+                operation: "compact_response",
+                summary: "Compact a conversation of OpenAI's Responses API into the input for its next request.",
+                headers: options, body: .json(schema: "CompactionRequest", isOptional: false),
+                responses: [.init(200, "The compacted conversation.", schema: "CompactedResponse")],
+                handler: { call throws(Problem) in try await chat(call, as: CompactionFormat.self) }),
+            Route(
+                method: .post, path: "/v1/completions", access: .needs(.useProviders), traits: modelCall,
+                operation: "complete_text", summary: "Create a text completion for one prompt, optionally streamed.",
+                headers: options, body: .json(schema: "TextCompletionRequest", isOptional: false),
+                responses: [.init(200, "The completion.", schema: "TextCompletion", streams: true)],
+                handler: { call throws(Problem) in try await chat(call, as: TextCompletionsFormat.self) }),
             // Anthropic's SDKs add ?beta=true to their beta calls.
             Route(
                 method: .post, path: "/v1/messages", access: .needs(.useProviders), traits: modelCall,

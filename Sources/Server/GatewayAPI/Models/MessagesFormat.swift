@@ -13,10 +13,16 @@ struct MessagesFormat: ClientFormat {
     private(set) var request = ModelRequest()
     /// Whether the client asked for thinking blocks. Others expect the text in the first block.
     private(set) var showsReasoning: Bool = false
+    /// The names of the tools that a translation leaves out.
+    private var droppedTools: Set<String> = []
 
     init(_ members: [JSONMember]) throws(Problem) {
         for member in members where !member.value.isNull { try take(member.name, member.value) }
         if members.contains(where: { Self.hasCacheControl($0.value) }) { request.dropped.append("cache_control") }
+        if case .function(let name) = request.chat.toolChoice, droppedTools.contains(name) {
+            request.chat.toolChoice = .automatic
+            request.dropped.append("tool_choice")
+        }
         guard request.chat.messages.contains(where: { $0.role != .system }) else {
             throw .badRequest("messages", "is required")
         }
@@ -40,6 +46,10 @@ struct MessagesFormat: ClientFormat {
             request.chat.messages.insert(ChatMessage(.system, parts: parts), at: 0)
         case "model": request.model = try value.text(name)
         case "stream": request.isStream = try value.flag(name)
+        case "max_tokens" where value.integerValue == 0:
+            // Such a request only fills the prompt cache.
+            request.chat.maximumOutputTokens = 0
+            request.require("max_tokens: 0", orFail: .badRequest(name, "can be 0 only for the anthropic dialect"))
         case "max_tokens": request.chat.maximumOutputTokens = try value.count(name)
         case "temperature": request.chat.temperature = try value.fraction(name)
         case "top_p": request.chat.topP = try value.fraction(name)
@@ -54,17 +64,33 @@ struct MessagesFormat: ClientFormat {
             if let schema = format?.given("schema") {
                 request.chat.format = .jsonSchema(name: "response", schema: JSONValue(schema), isStrict: false)
             }
-            if value.given("effort") != nil { request.dropped.append("output_config.effort") }
-        case "thinking":
-            showsReasoning = value["type"]?.stringValue != "disabled"
-            if showsReasoning { request.dropped.append(name) }
+            if let effort = value.given("effort") { takeEffort(effort) }
+        case "thinking": takeThinking(value)
         default: request.forward(name, JSONValue(value), to: .anthropicMessages, ifAmong: Self.forwarded)
         }
     }
 
+    /// An explicit effort takes precedence over the one that `thinking` implies, unless thinking is disabled.
+    private mutating func takeEffort(_ value: JSONNode) {
+        guard let effort = value.stringValue.flatMap(ReasoningEffort.init(rawValue:)), request.chat.effort != .off
+        else {
+            return request.dropped.append("output_config.effort")
+        }
+        request.chat.effort = effort
+    }
+
+    private mutating func takeThinking(_ value: JSONNode) {
+        showsReasoning = value.blockType != "disabled"
+        let implied = value["budget_tokens"]?.integerValue.map { ReasoningEffort(budgetTokens: Int($0)) } ?? .high
+        request.chat.effort = showsReasoning ? request.chat.effort ?? implied : .off
+    }
+
     private mutating func takeTool(_ tool: JSONNode, _ field: String) throws(Problem) {
         // Tools with a versioned type run at Anthropic, or have a schema that only its models know.
-        if let type = tool["type"]?.stringValue, type != "custom" { return request.dropped.append("tools.\(type)") }
+        if let type = tool["type"]?.stringValue, type != "custom" {
+            if let name = tool["name"]?.stringValue { droppedTools.insert(name) }
+            return request.dropped.append("tools.\(type)")
+        }
         request.offer(try tool.toolDefinition(field, schemaName: "input_schema"))
     }
 

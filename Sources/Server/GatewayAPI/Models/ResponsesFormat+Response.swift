@@ -82,7 +82,10 @@ extension ResponsesFormat {
             json.value(echoed[name] ?? .null)
         }
         json.field("store", false)
-        guard let usage = completion.usage else { return }
+        if let usage = completion.usage { Self.usage(usage, &json) }
+    }
+
+    static func usage(_ usage: TokenUsage, _ json: inout JSONWriter) {
         json.field(
             "usage",
             object: { json in

@@ -146,6 +146,13 @@ struct ResponsesFormat: ClientFormat {
                     type,
                     orFail: .badRequest(
                         field, "refers to a stored item, and AMAS stores none; set store to false in the client"))
+            case "compaction":
+                // Without this item, another provider would respond to a conversation that has lost its history.
+                request.require(
+                    "compaction items",
+                    orFail: .badRequest(
+                        field, "is an encrypted compaction, which needs a provider of the Responses API"))
+                request.chat.messages.append(ChatMessage(.user, parts: [.note(omitting: type)]))
             case "additional_tools", "tool_search_output":
                 for (position, tool) in try (item["tools"]?.elements("\(field).tools") ?? []).enumerated() {
                     try takeTool(tool, "\(field).tools[\(position)]")

@@ -5,6 +5,8 @@ extension Schemas {
     static let models: [NamedSchema] = [
         ("ChatCompletion", chatCompletion),
         ("ChatRequest", chatRequest),
+        ("CompactedResponse", record(["id": string, "object": string, "output": list(of: typed)])),
+        ("CompactionRequest", compactionRequest),
         ("EmbeddingRequest", embeddingRequest),
         ("Embeddings", object(["object": string, "data": list(of: vector), "model": string, "usage": usage])),
         ("Model", model),
@@ -12,6 +14,8 @@ extension Schemas {
         ("ModelMessage", record(["id": string, "model": string, "content": list(of: typed), "stop_reason": string])),
         ("ModelResponse", record(["id": string, "model": string, "output": list(of: typed), "status": string])),
         ("ResponseRequest", responseRequest),
+        ("TextCompletion", textCompletion),
+        ("TextCompletionRequest", textCompletionRequest),
         ("TokenCount", record(["input_tokens": integer])),
         ("ModelList", object(["object": string, "data": list(of: reference("Model"))])),
     ]
@@ -37,6 +41,22 @@ extension Schemas {
             "description":
                 "As in OpenAI's Responses API. Rejected: previous_response_id, conversation, prompt, background and item references."
         ])
+
+    private static let compactionRequest = object(
+        ["model": nullable(modelName), "input": ["type": ["string", "array"]]], required: ["input"],
+        others: ["description": "As in OpenAI's Responses API. Rejected: previous_response_id and item references."])
+
+    private static let textCompletionRequest = object(
+        [
+            "model": nullable(modelName), "stream": nullable(boolean), "prompt": texts(1),
+            "max_tokens": nullable(outputTokens),
+        ], required: ["prompt"],
+        others: ["description": "As in OpenAI's completions. Rejected: token arrays, and n or best_of above 1."])
+
+    private static let textCompletion = object([
+        "id": string, "object": string, "created": integer, "model": string,
+        "choices": list(of: record(["index": integer, "text": string, "finish_reason": string])), "usage": usage,
+    ])
 
     private static let messageRequest = object(
         [

@@ -33,6 +33,7 @@ struct ProviderLine {
         json.field("breaker", object: breaker)
         json.name("keys")
         json.array(of: keys) { json, key in json.object { self.key(key, &$0) } }
+        pausedModels(&json)
         figures(&json)
         json.field(
             "limits",
@@ -81,13 +82,32 @@ struct ProviderLine {
         json.field("probe_node", view?.probe.map { nodeName($0.node) })
     }
 
+    private func limitEnd(of id: UInt64) -> ClusterTime? {
+        view?.record.keys.first { $0.key == id && $0.limitedUntil > now.cluster }?.limitedUntil
+    }
+
+    private func pausedModels(_ json: inout JSONWriter) {
+        json.name("paused_models")
+        json.array(of: overview.configuration.possiblePauses.filter { limitEnd(of: $0.id) != nil }) { json, pause in
+            json.object { json in
+                json.field("model", pause.model)
+                json.field("key", pause.key == 0 ? nil : Self.label(of: pause.key))
+                json.field("limited_until", limitEnd(of: pause.id).map { now.wall(at: $0).rfc3339 })
+            }
+        }
+    }
+
+    private static func label(of fingerprint: UInt64) -> String {
+        let digits = String(fingerprint, radix: 16)
+        return String((String(repeating: "0", count: 16 - digits.count) + digits).prefix(8))
+    }
+
     private func key(_ fingerprint: UInt64, _ json: inout JSONWriter) {
         let known = view?.record.keys.first { $0.key == fingerprint }
-        let isLimited = known.map { $0.limitedUntil > now.cluster } ?? false
-        let digits = String(fingerprint, radix: 16)
-        json.field("key", String((String(repeating: "0", count: 16 - digits.count) + digits).prefix(8)))
-        json.field("state", known?.problem != nil ? "disabled" : isLimited ? "limited" : "ok")
-        json.field("limited_until", isLimited ? known.map { now.wall(at: $0.limitedUntil).rfc3339 } : nil)
+        let end = overview.configuration.limitIDs(ofKey: fingerprint).compactMap { limitEnd(of: $0) }.max()
+        json.field("key", Self.label(of: fingerprint))
+        json.field("state", known?.problem != nil ? "disabled" : end != nil ? "limited" : "ok")
+        json.field("limited_until", end.map { now.wall(at: $0).rfc3339 })
         json.field("problem", known?.problem?.name)
     }
 
@@ -115,6 +135,9 @@ struct ProviderLine {
             })
         json.name("cost_usd")
         json.dollars(MicroUSD(figures.costMicroUSD))
+        json.field(
+            "cost_note", "Only the calls of the reachable nodes since they started; GET /api/v1/usage has all spending."
+        )
     }
 
     private static func microseconds(_ window: LatencyWindow, _ share: Double) -> UInt64? {

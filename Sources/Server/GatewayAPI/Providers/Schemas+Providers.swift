@@ -29,8 +29,9 @@ extension Schemas {
             "latency": record([
                 "p50_seconds": nullable(number), "p95_seconds": nullable(number),
                 "first_content_p50_seconds": nullable(number), "first_content_p95_seconds": nullable(number),
-            ]), "tokens": tokens, "cost_usd": number,
+            ]), "tokens": tokens, "cost_usd": number, "cost_note": string,
             "prices": modelPrices, "platform": nullable(string), "models": list(of: providerModel),
+            "paused_models": list(of: pausedModel),
             "limits": object([
                 "requests_per_minute": nullable(integer), "tokens_per_minute": nullable(integer),
                 "concurrent_requests": nullable(integer),
@@ -45,6 +46,8 @@ extension Schemas {
         "model": string, "model_name": string, "dialect": string, "weight": nullable(integer), "prices": modelPrices,
         "deprecated_after": nullable(time), "deprecated": boolean,
     ])
+
+    private static let pausedModel = record(["model": string, "key": nullable(string), "limited_until": time])
 
     private static let breaker = record([
         "state": ["type": "string", "enum": .array(BreakerState.allCases.map { .string($0.name) })], "epoch": integer,

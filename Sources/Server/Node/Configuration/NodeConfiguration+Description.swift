@@ -22,6 +22,7 @@ extension NodeConfiguration: CustomStringConvertible {
             "# with \(provider.keys.count == 1 ? "1 key" : "\(provider.keys.count) keys")",
         ]
         if let platform = provider.platform { lines.append("platform: \(platform.rawValue)") }
+        lines += provider.headerNames.map { "# with the header \($0)" }
         lines += modelFields(of: provider)
         lines += seconds.map { "\($0)_timeout_seconds: \($1 / .seconds(1))" }
         if !provider.otherModels.isEmpty { lines.append("models:") }

@@ -60,6 +60,10 @@ enum ProviderMetrics {
             && keys(provider).contains { $0.labelValues.last != "disabled" && $0.value > 0 }
     }
 
+    private static func isLimited(_ id: UInt64, at provider: ProviderRouter.Overview) -> Bool {
+        provider.standing.keys[id]?.limitedUntil.map { $0 > .now } ?? false
+    }
+
     /// As the API names them.
     private static let keyStates = ["ok", "limited", "disabled"]
 
@@ -67,10 +71,9 @@ enum ProviderMetrics {
     private static func keys(_ provider: ProviderRouter.Overview) -> [MetricSample] {
         let fingerprints = provider.configuration.keys.isEmpty ? [0] : provider.configuration.keys.map(\.fingerprint)
         let states = fingerprints.map { fingerprint -> String in
-            guard let known = provider.standing.keys[fingerprint] else { return "ok" }
-            if known.isDisabled { return "disabled" }
-            guard let end = known.limitedUntil else { return "ok" }
-            return end > .now ? "limited" : "ok"
+            if provider.standing.keys[fingerprint]?.isDisabled == true { return "disabled" }
+            let limits = provider.configuration.limitIDs(ofKey: fingerprint)
+            return limits.contains { isLimited($0, at: provider) } ? "limited" : "ok"
         }
         return keyStates.map { state in
             MetricSample([provider.configuration.id.text, state], Double(states.count { $0 == state }))

@@ -107,8 +107,7 @@ extension ChatRequest {
         }
         request.messages = messages.map { message in
             var message = message
-            message.parts = message.parts.map { part in part.text.map { .text(redact($0)) } ?? part
-            }
+            message.parts = message.parts.map { $0.redacted(by: redact) }
             message.reasoning = message.reasoning.map { redact($0) }
             message.toolCalls = message.toolCalls.map { call in
                 ToolCall(id: call.id, name: call.name, arguments: arguments(call.arguments))

@@ -3,6 +3,8 @@ import JSON
 /// A request in the form that one provider accepts. What the provider lacks is emulated, or dropped and named.
 struct AdaptedRequest: Sendable {
     private(set) var request: ChatRequest
+    /// The provider, configured for the endpoint that receives this request.
+    let provider: ProviderConfiguration
     /// The parameters that have no effect at this provider, by the client's names.
     private(set) var dropped: [String] = []
     /// Stop sequences that the provider rejects; the router cuts the text itself.
@@ -19,6 +21,7 @@ struct AdaptedRequest: Sendable {
     /// - Throws: `refused` for a request that the provider cannot serve.
     init(_ original: ChatRequest, for provider: ProviderConfiguration, quirks: ProviderQuirks) throws(ProviderFailure) {
         request = original
+        self.provider = provider
         adaptParameters(provider)
         adaptContent(provider.dialect, quirks)
         try adaptTools(provider.dialect, quirks)
@@ -26,6 +29,7 @@ struct AdaptedRequest: Sendable {
         adaptStops(provider.dialect, quirks)
         adaptSampling(provider.dialect, quirks)
         try adaptLength(provider, quirks)
+        adaptEffort(provider.dialect, quirks)
     }
 
     /// Prepares the client's own body. Returns false if the provider needs the translation instead.
@@ -80,7 +84,17 @@ struct AdaptedRequest: Sendable {
                     || isMapped && OpenAIResponses.chatParameters.contains(member.name))
         }
         dropped += extras.members.filter { !kept.contains($0) }.map(\.name)
-        request.extras?.members = kept
+        var policy = ForwardingPolicy(provider)
+        request.extras?.members = policy.permitted(kept)
+        dropped += policy.dropped
+    }
+
+    private mutating func adaptEffort(_ dialect: Dialect, _ quirks: ProviderQuirks) {
+        guard isTranslated, dialect == .anthropicMessages, request.effort != nil else { return }
+        let reasoning = ClaudeThinking(request, quirks: quirks)
+        if reasoning.thinking == nil, reasoning.effort == nil { dropped.append("reasoning_effort") }
+        guard reasoning.isEnabled else { return }
+        for name in ["temperature", "top_p", "top_k"] where request.removeParameter(name) { dropped.append(name) }
     }
 
     private mutating func adaptTools(_ dialect: Dialect, _ quirks: ProviderQuirks) throws(ProviderFailure) {
@@ -100,7 +114,9 @@ struct AdaptedRequest: Sendable {
         if dialect == .openAIChat, let effort = quirks.reasoningEffortWithTools {
             var extras = request.extras ?? ExtraParameters(dialect: .openAIChat, members: [])
             let name = "reasoning_effort"
-            if extras.members.contains(where: { $0.name == name && $0.value != .string(effort) }) {
+            if request.reasoningEffort ?? effort != effort
+                || extras.members.contains(where: { $0.name == name && $0.value != .string(effort) })
+            {
                 dropped.append(name)
             }
             extras.members.removeAll { $0.name == name }
@@ -129,7 +145,7 @@ struct AdaptedRequest: Sendable {
             case .jsonSchema(let name, let schema, let strict) = request.format
         {
             let closed = schema.closedSchema
-            isAccepted = closed != nil
+            isAccepted = closed != nil && quirks.takesJSONSchema
             request.format = .jsonSchema(name: name, schema: closed ?? schema, isStrict: strict)
         }
         guard !isAccepted, request.format != .text else { return }
@@ -200,7 +216,7 @@ extension ChatRequest {
     public static let bytesPerDenseToken: Int = 2
 
     /// Turns earlier calls and their results into text, which a model without tool support can read.
-    fileprivate mutating func removeTools() {
+    mutating func removeTools() {
         let names = messages.toolNames
         tools = []
         messages = messages.map { message in

@@ -1,6 +1,8 @@
 /// What a provider's errors have shown about its model, beyond its configuration. Each node learns by itself, and
 /// forgets at a reload.
 struct LearnedQuirks: Sendable, Equatable {
+    var betaFlags = BetaFlags()
+    var repairs = RepairMemory()
     private var lacksTools: Bool = false
     private var needsReasoningOff: Bool = false
 
@@ -27,7 +29,8 @@ struct LearnedQuirks: Sendable, Equatable {
         {
             probablyLacksTools = true
         } else if request.answerTokens != nil, provider.quirks.reasoningTokens == nil,
-            mentions("max_tokens", "max_completion_tokens", "output tokens")
+            mentions("max_tokens", "max_completion_tokens", "output tokens"),
+            !mentions("unsupported parameter", "unrecognized request")
         {
             lacksRoomForReasoning = true
         }

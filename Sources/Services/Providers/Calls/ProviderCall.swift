@@ -73,7 +73,7 @@ extension ProviderCall {
         _ reply: EgressReply, from provider: ProviderConfiguration, key: ProviderKey?, mayBeEmpty: EmptyEndings = [],
         limits: ProviderLimits, now: Date
     ) -> Answer<ChatCompletion> {
-        answer(reply, key: key, limits: limits, now: now) { json in
+        answer(reply, from: provider, key: key, limits: limits, now: now) { json in
             guard var completion = provider.dialect.wire.completion(json) else { return nil }
             if completion.model.isEmpty { completion.model = provider.model }
             for index in completion.toolCalls.indices where completion.toolCalls[index].id.isEmpty {
@@ -94,7 +94,7 @@ extension ProviderCall {
         _ reply: EgressReply, of inputs: Int, from provider: ProviderConfiguration, key: ProviderKey?,
         limits: ProviderLimits, now: Date
     ) -> Answer<Embeddings> {
-        answer(reply, key: key, limits: limits, now: now) { json in
+        answer(reply, from: provider, key: key, limits: limits, now: now) { json in
             guard var embeddings = provider.dialect.wire.embeddings(json) else { return nil }
             guard embeddings.vectors.count == inputs else {
                 let text = "\(embeddings.vectors.count) vectors for \(inputs) inputs"
@@ -106,10 +106,12 @@ extension ProviderCall {
     }
 
     private static func answer<Value>(
-        _ reply: EgressReply, key: ProviderKey?, limits: ProviderLimits, now: Date,
+        _ reply: EgressReply, from provider: ProviderConfiguration, key: ProviderKey?, limits: ProviderLimits,
+        now: Date,
         read: (JSONValue) -> Answer<Value>?
     ) -> Answer<Value> {
-        let keys = key.map { [$0] } ?? []
+        var keys = provider.access.secretHeaders
+        if let key { keys.append(key) }
         guard (200..<300).contains(reply.status) else {
             return Answer(result: .failure(ProviderFailure(reply, keys: keys, limits: limits, now: now)))
         }

@@ -25,7 +25,7 @@ public struct ChatRequest: Sendable, Hashable {
     /// The longest response that the caller's budget pays for, where `maximumOutputTokens` is nil.
     var affordableTokens: Int?
     public var extras: ExtraParameters?
-    /// Set for a provider that requires it.
+    /// The name of `effort`, or the value that a provider requires with tools.
     var reasoningEffort: String?
     public var original: OriginalRequest?
     /// Leaves out everything optional, for a provider that has rejected the request.

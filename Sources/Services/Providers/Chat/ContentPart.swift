@@ -7,6 +7,16 @@ public enum ContentPart: Sendable, Hashable {
     public var text: String? { if case .text(let text) = self { text } else { nil } }
     var image: ImageSource? { if case .image(let image) = self { image } else { nil } }
 
+    public func redacted(by redact: (String) -> String) -> ContentPart {
+        switch self {
+        case .text(let text): .text(redact(text))
+        case .image(let image) where !ImageSource.isExemptFromRedaction(image.url):
+            ImageSource(url: redact(image.url), detail: image.detail).map { ContentPart.image($0) }
+                ?? .note(omitting: "image")
+        case .image, .file: self
+        }
+    }
+
     /// Takes the place of a block that a provider cannot read, so that the model knows of the omission.
     public static func note(omitting kind: String) -> ContentPart {
         .text("[Content of type \(kind.prefix(64)) was omitted here, because this model cannot read it.]")
@@ -39,6 +49,12 @@ public struct ImageSource: Sendable, Hashable {
     public init?(url: String, detail: String? = nil) {
         (self.url, self.detail) = (url, detail)
         guard inline != nil || url.hasPrefix("https://") || url.hasPrefix("http://") else { return nil }
+    }
+
+    /// The provider fetches a file's URL, which may be signed, so only one with a user or password is redacted.
+    static func isExemptFromRedaction(_ url: String) -> Bool {
+        guard let scheme = ["https://", "http://"].first(where: url.hasPrefix) else { return url.hasPrefix("data:") }
+        return !url.dropFirst(scheme.count).prefix { $0 != "/" }.contains("@")
     }
 
     func isReadable(in dialect: Dialect, _ quirks: ProviderQuirks) -> Bool {

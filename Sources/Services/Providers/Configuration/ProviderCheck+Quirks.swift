@@ -1,4 +1,10 @@
 extension ProviderCheck {
+    /// Parts of the names of the models that precede reasoning levels.
+    private static let thinkingBudgetModels = [
+        "claude-3", "haiku-4", "opus-4-0", "opus-4-1", "opus-4-2025", "opus-4-5", "opus-4@", "sonnet-4-0",
+        "sonnet-4-2025", "sonnet-4-5", "sonnet-4@", "gemini-2",
+    ]
+
     mutating func checkedQuirks(_ dialect: Dialect?) -> ProviderQuirks {
         var quirks = ProviderQuirks()
         quirks.takesSampling = settings.sampling ?? quirks.takesSampling
@@ -19,6 +25,10 @@ extension ProviderCheck {
         quirks.reasoningEffortWithTools = settings.reasoningEffortWithTools
         quirks.returnsBase64Embeddings = settings.embeddingBase64 ?? quirks.returnsBase64Embeddings
         quirks.takesEmbeddingTokens = settings.embeddingTokens ?? quirks.takesEmbeddingTokens
+        let names = "\(settings.model ?? "") \(settings.modelName ?? "")"
+        quirks.needsThinkingBudget = Self.thinkingBudgetModels.contains { names.contains($0) }
+        // Reasoning models reject the older name, and a deployment's name does not reveal its model.
+        if settings.platform == CloudPlatform.azure.rawValue { quirks.outputLimitField = .maxCompletionTokens }
         quirks.outputLimitField =
             checkedWord("output_limit_field", settings.outputLimitField) ?? quirks.outputLimitField
         quirks.seedField = checkedWord("seed_field", settings.seedField) ?? quirks.seedField
@@ -32,7 +42,7 @@ extension ProviderCheck {
             let given: [(String, Bool)] = [
                 ("output_limit_field", settings.outputLimitField != nil), ("seed_field", settings.seedField != nil),
                 ("stream_usage", settings.streamUsage != nil), ("responses", settings.responses != nil),
-                ("developer_role", settings.developerRole != nil),
+                ("developer_role", settings.developerRole != nil), ("completions", settings.completions != nil),
                 ("required_tool_choice", settings.requiredToolChoice != nil),
                 ("json_schema", settings.jsonSchema != nil), ("replay_reasoning", settings.replayReasoning != nil),
                 ("tool_call_ids", settings.toolCallIDs != nil),

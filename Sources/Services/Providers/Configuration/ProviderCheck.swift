@@ -39,9 +39,10 @@ struct ProviderCheck {
         let embeddingModel = settings.embeddingModel.flatMap { checkedModel("embedding_model", $0) }
         let modelName = settings.modelName.flatMap { checkedModel("model_name", $0) }
         let weight = checkedCount("weight", settings.weight)
-        let access = checkedAccess(dialect)
+        var access = checkedAccess(dialect)
         let urls = checkedURLs(dialect, access, model: model, embeddingModel: embeddingModel)
         let keys = checkedKeys(secret, isAWS: access.credential.isAWS)
+        addHeaders(to: &access, dialect, key: keys.first, secret: secret)
         let price = checkedPrice()
         let embeddingPrice = checkedEmbeddingPrice(chat: price)
         let deadlines = checkedDeadlines()
@@ -57,7 +58,7 @@ struct ProviderCheck {
         guard problems.isEmpty, let id, let tier, let dialect, let urls, let model else { return nil }
         let fields = ProviderConfiguration.Fields(
             id: id, tier: tier, dialect: dialect, baseURL: settings.baseURL ?? "", urls: urls, model: model,
-            modelName: modelName ?? model, weight: weight, access: access,
+            modelName: modelName ?? ProviderConfiguration.publicName(of: model), weight: weight, access: access,
             embeddingModel: embeddingModel, keys: keys, keyFiles: settings.apiKeyFile ?? [], price: price,
             embeddingPrice: embeddingPrice,
             deadlines: deadlines,
@@ -119,11 +120,17 @@ struct ProviderCheck {
                 let own = wire.chatPath(model: model, isStream: isStream)
                 return try base.appending(path: access.path(own, model: model, isStream: isStream))
             }
+            func url(_ path: String, if exists: Bool) throws(PolicyDenial) -> EgressURL? {
+                guard exists else { return nil }
+                return try base.appending(path: access.path(path, model: model))
+            }
+            let hasResponses = settings.responses == true
             return ProviderURLs(
                 chat: try chatURL(isStream: false), chatStream: try chatURL(isStream: true),
                 embeddings: try embeddings.map { path throws(PolicyDenial) in try base.appending(path: path) },
-                responses: settings.responses == true
-                    ? try base.appending(path: access.path(OpenAIResponses.path, model: model)) : nil)
+                responses: try url(OpenAIResponses.path, if: hasResponses),
+                compaction: try url("\(OpenAIResponses.path)/compact", if: hasResponses || dialect == .openAIResponses),
+                completions: try url("/completions", if: dialect == .openAIChat && settings.completions != false))
         } catch {
             report("base_url", "\(error)")
             return nil

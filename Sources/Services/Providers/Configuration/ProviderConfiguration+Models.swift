@@ -10,6 +10,14 @@ extension ProviderConfiguration {
 
     var deploymentID: DeploymentID { DeploymentID(provider: self.id, model: self.model) }
 
+    /// The name under which a model is listed. That of an ARN is its resource, without the account number.
+    public static func publicName(of model: String) -> String {
+        guard model.hasPrefix("arn:") else { return model }
+        let fieldsBeforeResource = 5
+        let fields = model.split(separator: ":", maxSplits: fieldsBeforeResource, omittingEmptySubsequences: false)
+        return String(fields.last ?? "")
+    }
+
     public func isNamed(_ name: String) -> Bool { self.model == name || self.modelName == name }
 
     /// Returns the configuration of the named model, or of the default model if there is no name.

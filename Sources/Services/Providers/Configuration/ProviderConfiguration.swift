@@ -37,7 +37,7 @@ public struct ProviderConfiguration: Sendable, Hashable {
         public let maximumOutputTokens: Int?
         /// The start of the day (UTC) on which the vendor takes the model away, nil where it has not said.
         public let deprecatedAfter: Date?
-        public let quirks: ProviderQuirks
+        public internal(set) var quirks: ProviderQuirks
         public let trust: TLSTrust
         /// The same provider with each of its further models.
         public internal(set) var otherModels: [ProviderConfiguration] = []
@@ -72,6 +72,8 @@ public struct ProviderConfiguration: Sendable, Hashable {
     public var price: ProviderPrice { storage.fields.price }
 
     public var platform: CloudPlatform? { self.access.platform }
+    /// The names of the configured `headers`.
+    public var headerNames: [String] { self.access.headers.map(\.name) }
 
     /// Whether an answer may be cut though the request sets no limit: Anthropic's dialect always wants one.
     var limitsAnswers: Bool { self.maximumOutputTokens != nil || self.dialect == .anthropicMessages }
@@ -92,6 +94,9 @@ struct ProviderURLs: Sendable, Hashable {
     let embeddings: EgressURL?
     /// Set if a provider of Chat Completions also has the Responses API.
     var responses: EgressURL?
+    var compaction: EgressURL?
+    /// The endpoint for text completions, which the server may not have.
+    var completions: EgressURL?
 }
 
 /// What a provider allows the whole cluster together, nil where there is no such limit.

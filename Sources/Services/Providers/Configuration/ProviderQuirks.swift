@@ -18,6 +18,8 @@ public struct ProviderQuirks: Sendable, Hashable {
     public var allowedParameters: Set<String> = []
     /// Whether translated requests in Anthropic's dialect get cache markers.
     public var cachesPrompts = true
+    /// Whether a Claude or Gemini model takes a budget of reasoning tokens instead of a level.
+    var needsThinkingBudget = false
 
     // The other quirks are those of OpenAI's dialect.
 

@@ -40,6 +40,8 @@ extension ProviderSettings {
             fill(\.awsRegion)
             fill(\.apiVersion)
         }
+        // A header may hold a credential for the catalogue's address.
+        if filled.baseURL == known.baseURL { fill(\.headers) }
         fill(\.model)
         fill(\.requestsPerMinute)
         fill(\.tokensPerMinute)
@@ -94,6 +96,7 @@ extension ProviderSettings {
             fill(\.replayReasoning)
             fill(\.toolCallIDs)
             fill(\.developerRole)
+            fill(\.completions)
             // A proxy at another address may have Chat Completions only.
             if filled.baseURL == known.baseURL { fill(\.responses) }
         }

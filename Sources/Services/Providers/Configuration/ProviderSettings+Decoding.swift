@@ -1,7 +1,7 @@
 extension ProviderSettings: Decodable {
     public enum CodingKeys: String, CodingKey, CaseIterable {
         case id, tier, dialect, model, sampling
-        case models, weight, platform, auth
+        case models, weight, platform, auth, headers
         case modelName = "model_name"
         case awsRegion = "aws_region"
         case apiVersion = "api_version"
@@ -22,7 +22,7 @@ extension ProviderSettings: Decodable {
         case images
         case allowParameters = "allow_parameters"
         case promptCaching = "prompt_caching"
-        case responses
+        case responses, completions
         case developerRole = "developer_role"
         case reasoningTokens = "reasoning_tokens"
         case embeddingBatch = "embedding_batch"
@@ -92,6 +92,7 @@ extension ProviderSettings: Decodable {
         auth = value(.auth)
         awsRegion = value(.awsRegion)
         apiVersion = value(.apiVersion)
+        headers = value(.headers)
         priceID = value(.priceID)
         cacheWriteUSDPerMillionTokens = value(.cacheWriteUSDPerMillionTokens)
         longCacheWriteUSDPerMillionTokens = value(.longCacheWriteUSDPerMillionTokens)
@@ -126,6 +127,7 @@ extension ProviderSettings: Decodable {
         allowParameters = list(.allowParameters)
         promptCaching = value(.promptCaching)
         responses = value(.responses)
+        completions = value(.completions)
         developerRole = value(.developerRole)
         reasoningTokens = value(.reasoningTokens)
         embeddingBatch = value(.embeddingBatch)
@@ -145,6 +147,7 @@ extension ProviderSettings: Decodable {
     private static func kind(of type: any Decodable.Type) -> String {
         if type == Int.self { return "a whole number" }
         if type == Double.self { return "a number" }
+        if type == [String: HeaderSetting].self { return "a mapping from names to text, {file: PATH} or {env: NAME}" }
         return type == Bool.self ? "true or false" : "text"
     }
 }

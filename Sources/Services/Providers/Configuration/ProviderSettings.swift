@@ -19,6 +19,8 @@ public struct ProviderSettings: Sendable, Equatable {
     public var auth: String?
     public var awsRegion: String?
     public var apiVersion: String?
+    /// Further headers of every call, by name.
+    var headers: [String: HeaderSetting]?
     /// The model's entry in the ``PriceList``.
     public var priceID: String?
     public var cacheWriteUSDPerMillionTokens: Double?
@@ -63,6 +65,7 @@ public struct ProviderSettings: Sendable, Equatable {
     public var allowParameters: [String]?
     public var promptCaching: Bool?
     public var responses: Bool?
+    public var completions: Bool?
     public var developerRole: Bool?
     public var reasoningTokens: Int?
     public var embeddingBatch: Int?

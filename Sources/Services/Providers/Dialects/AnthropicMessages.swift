@@ -37,6 +37,9 @@ enum AnthropicMessages: WireDialect {
             ])
         }
         let takesSampling = provider.quirks.takesSampling
+        let reasoning = ClaudeThinking(chat, quirks: provider.quirks)
+        let output = JSONValue.fields(["format": format(chat.format), "effort": reasoning.effort])
+        let outputConfiguration: JSONValue? = output == .object([:]) ? nil : output
         return JSONValue.fields([
             "model": .string(provider.model),
             "max_tokens": (chat.maximumOutputTokens ?? provider.defaultOutputTokens).map(JSONValue.whole),
@@ -47,7 +50,8 @@ enum AnthropicMessages: WireDialect {
             // Refused beside a temperature.
             "top_p": takesSampling && chat.temperature == nil ? chat.topP.map(JSONValue.number) : nil,
             "stop_sequences": chat.stop.isEmpty ? nil : .array(chat.stop.map(JSONValue.string)),
-            "output_config": format(chat.format),
+            "thinking": reasoning.thinking,
+            "output_config": outputConfiguration,
             "tools": chat.tools.isEmpty ? nil : .array(chat.tools.map(tool)),
             "tool_choice": chat.tools.isEmpty ? nil : choice(chat.toolChoice),
         ]).adding(chat.extras)
@@ -115,7 +119,7 @@ enum AnthropicMessages: WireDialect {
     private static func format(_ format: ResponseFormat) -> JSONValue? {
         switch format {
         case .text, .json: nil
-        case .jsonSchema(_, let schema, _): ["format": ["type": "json_schema", "schema": schema]]
+        case .jsonSchema(_, let schema, _): ["type": "json_schema", "schema": schema]
         }
     }
 }

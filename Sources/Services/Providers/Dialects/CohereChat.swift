@@ -22,6 +22,7 @@ enum CohereChat: WireDialect {
             "stop_sequences": chat.stop.isEmpty ? nil : .array(chat.stop.map(JSONValue.string)),
             "seed": chat.seed.map(JSONValue.whole),
             "response_format": format(chat.format),
+            "thinking": chat.effort.map(thinking),
             "tools": chat.tools.isEmpty ? nil : .array(chat.tools.map { OpenAIChat.tool($0) }),
             "tool_choice": chat.tools.isEmpty ? nil : choice(chat.toolChoice),
         ])
@@ -59,6 +60,10 @@ enum CohereChat: WireDialect {
         case .none: "NONE"
         case .required, .function: "REQUIRED"
         }
+    }
+
+    private static func thinking(_ effort: ReasoningEffort) -> JSONValue {
+        effort == .off ? ["type": "disabled"] : ["type": "enabled", "token_budget": .whole(effort.budgetTokens)]
     }
 
     private static func format(_ format: ResponseFormat) -> JSONValue? {

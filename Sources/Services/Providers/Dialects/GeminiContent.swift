@@ -19,7 +19,8 @@ enum GeminiContent: WireDialect {
 
     static func body(_ chat: ChatRequest, for provider: ProviderConfiguration, isStream: Bool) -> JSONValue {
         let names = chat.messages.toolNames
-        let conversation = Turns(chat.messages) { parts($0, names) }
+        // Vertex pairs calls and results by their order, and has rejected their IDs as unknown fields.
+        let conversation = Turns(chat.messages) { parts($0, names, withIDs: provider.platform != .vertex) }
         let contents = conversation.turns.map { turn in
             JSONValue.object(["role": turn.role == .model ? "model" : "user", "parts": .array(turn.parts)])
         }
@@ -58,10 +59,18 @@ enum GeminiContent: WireDialect {
             "seed": chat.seed.map(JSONValue.whole),
             "responseMimeType": chat.format == .text ? nil : "application/json",
             "responseJsonSchema": schema,
+            "thinkingConfig": thinking(chat.effort, provider.quirks),
         ])
     }
 
-    private static func parts(_ message: ChatMessage, _ names: [String: String]) -> [JSONValue] {
+    private static func thinking(_ effort: ReasoningEffort?, _ quirks: ProviderQuirks) -> JSONValue? {
+        guard let effort else { return nil }
+        if quirks.needsThinkingBudget { return ["thinkingBudget": .whole(effort.budgetTokens)] }
+        let level: ReasoningEffort = effort == .off || effort == .minimal ? .minimal : effort.common
+        return ["thinkingLevel": .string(level.rawValue)]
+    }
+
+    private static func parts(_ message: ChatMessage, _ names: [String: String], withIDs: Bool) -> [JSONValue] {
         if message.role == .tool {
             let id = message.toolCallID ?? ""
             let value = JSONValue.read(Array(message.text.utf8))
@@ -70,13 +79,11 @@ enum GeminiContent: WireDialect {
                 if let value, case .object = value, !message.text.contains("$ref") { value } else {
                     ["result": .string(message.text)]
                 }
-            return [
-                [
-                    "functionResponse": [
-                        "id": .string(SignedCallID(id).id), "name": .string(names[id] ?? id), "response": response,
-                    ]
-                ]
-            ]
+            let result = JSONValue.fields([
+                "id": withIDs ? .string(SignedCallID(id).id) : nil, "name": .string(names[id] ?? id),
+                "response": response,
+            ])
+            return [["functionResponse": result]]
         }
         let content = message.parts.compactMap { part -> JSONValue? in
             switch part {
@@ -86,15 +93,18 @@ enum GeminiContent: WireDialect {
                 image.inline.map { ["inlineData": ["mimeType": .string($0.mediaType), "data": .string($0.base64)]] }
             }
         }
-        return content + message.toolCalls.enumerated().map { place, call in functionCall(call, isFirst: place == 0) }
+        return content + message.toolCalls.enumerated().map { functionCall($1, isFirst: $0 == 0, withID: withIDs) }
     }
 
     /// The first call of a turn must carry a signature of the thoughts that led to it. A conversation that may have been
     /// led by another provider has none; this is the word that the vendor takes in its place.
-    private static func functionCall(_ call: ToolCall, isFirst: Bool) -> JSONValue {
+    private static func functionCall(_ call: ToolCall, isFirst: Bool, withID: Bool) -> JSONValue {
         let signed = SignedCallID(call.id)
+        let function = JSONValue.fields([
+            "id": withID ? .string(signed.id) : nil, "name": .string(call.name), "args": call.argumentObject,
+        ])
         return .fields([
-            "functionCall": ["id": .string(signed.id), "name": .string(call.name), "args": call.argumentObject],
+            "functionCall": function,
             "thoughtSignature": signed.signature.map(JSONValue.string)
                 ?? (isFirst ? "skip_thought_signature_validator" : nil),
         ])

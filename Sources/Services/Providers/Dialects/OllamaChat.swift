@@ -20,6 +20,7 @@ enum OllamaChat: WireDialect {
             "messages": .array(chat.instructed().messages.map { message($0, names) }),
             "stream": .bool(isStream),
             "format": format(chat.format),
+            "think": think(chat.effort, model: provider.model),
             "options": options == .object([:]) ? nil : options,
             "tools": chat.tools.isEmpty || chat.toolChoice == .none
                 ? nil : .array(chat.tools.map { OpenAIChat.tool($0) }),
@@ -58,6 +59,12 @@ enum OllamaChat: WireDialect {
             "tool_calls": calls.isEmpty ? nil : .array(calls),
             "tool_name": message.toolCallID.flatMap { names[$0] }.map(JSONValue.string),
         ])
+    }
+
+    /// gpt-oss takes only a level, and other models only a switch.
+    private static func think(_ effort: ReasoningEffort?, model: String) -> JSONValue? {
+        guard let effort else { return nil }
+        return model.contains("gpt-oss") ? .string(effort.common.rawValue) : .bool(effort != .off)
     }
 
     private static func format(_ format: ResponseFormat) -> JSONValue? {

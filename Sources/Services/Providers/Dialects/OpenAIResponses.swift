@@ -25,6 +25,7 @@ enum OpenAIResponses: WireDialect {
         let text = JSONValue.fields(["format": format(chat.format), "verbosity": extras["verbosity"]])
         let input = chat.instructed().messages.flatMap { items($0, withReasoning: !chat.isMinimal) }
         let include: JSONValue? = chat.tools.isEmpty || chat.isMinimal ? nil : ["reasoning.encrypted_content"]
+        let effort = chat.reasoningEffort.map(JSONValue.string) ?? extras["reasoning_effort"]
         return .fields([
             "model": .string(provider.model),
             "input": .array(input),
@@ -37,7 +38,7 @@ enum OpenAIResponses: WireDialect {
             "text": text == [:] ? nil : text,
             "tools": chat.tools.isEmpty ? nil : .array(chat.tools.map(tool)),
             "tool_choice": chat.tools.isEmpty ? nil : choice(chat.toolChoice),
-            "reasoning": extras["reasoning_effort"].map { ["effort": $0] },
+            "reasoning": effort.map { ["effort": $0] },
             "parallel_tool_calls": extras["parallel_tool_calls"],
             "prompt_cache_key": extras["prompt_cache_key"],
             "safety_identifier": extras["safety_identifier"],

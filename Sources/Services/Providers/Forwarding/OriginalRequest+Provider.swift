@@ -42,11 +42,13 @@ extension OriginalRequest {
     }
 
     private mutating func limitOutput(to tokens: Int?, _ quirks: ProviderQuirks) {
-        guard let tokens else { return }
+        // A compaction has no such parameter.
+        guard let tokens, operation != .compaction else { return }
         if dialect == .openAIChat {
+            let used = operation == .completion ? OutputLimitField.maxTokens : quirks.outputLimitField
             // A server that ignored the other spelling would have no limit.
             for field in OutputLimitField.allCases {
-                body.set(field.rawValue, to: field == quirks.outputLimitField ? .whole(tokens) : nil)
+                body.set(field.rawValue, to: field == used ? .whole(tokens) : nil)
             }
             return
         }

@@ -5,19 +5,30 @@ extension OriginalRequest {
         "tools", "system", "instructions", "response_format", "output_config", "output_format", "text",
     ]
 
-    /// Rewrites every string, in unknown fields too, except for signed blocks, files and the IDs of calls.
+    /// Rewrites every string, in unknown fields too, except for signed blocks, files, the IDs of calls and the names
+    /// of tools.
     /// - Parameter arguments: rewrites the JSON text of a tool call's arguments.
     public mutating func rewrite(text: @escaping (String) -> String, arguments: @escaping (String) -> String) {
         let rewriter = TextRewriter(source: source, text: text, arguments: arguments)
         let conversationField = conversationField
         // A value is also redacted where it recurs, so the order is that in which the model reads.
         body.editChildren { name, value in
-            if Self.openingFields.contains(name) { rewriter.rewriteAll(&value) }
+            if name == "tools" {
+                rewriter.rewriteConversation(&value, under: name)
+            } else if Self.openingFields.contains(name) {
+                rewriter.rewriteAll(&value)
+            }
         }
-        body.edit(conversationField) { rewriter.rewriteConversation(&$0) }
+        body.edit(conversationField) { rewriter.rewriteConversation(&$0, under: conversationField) }
         body.editChildren { name, value in
             guard name != "model", name != conversationField, !Self.openingFields.contains(name) else { return }
-            if value.objectMembers.isEmpty { rewriter.rewriteAll(&value) } else { rewriter.rewriteArguments(&value) }
+            if name == "tool_choice" || name == "context_management" {
+                rewriter.rewriteConversation(&value, under: name)
+            } else if value.objectMembers.isEmpty {
+                rewriter.rewriteAll(&value)
+            } else {
+                rewriter.rewriteArguments(&value)
+            }
         }
         for position in headers.indices { headers[position].value = text(headers[position].value) }
     }
@@ -41,26 +52,56 @@ private struct TextRewriter {
         node.editChildren { _, child in rewriteAll(&child) }
     }
 
-    func rewriteConversation(_ node: inout JSONNode, isFile: Bool = false) {
+    /// - Parameter place: the name of the member that holds this node, or the array around it.
+    func rewriteConversation(_ node: inout JSONNode, under place: String) {
         guard !node.isSigned else { return }
         node.editText(text)
         let parent = node
         node.editChildren { name, child in
-            let isText = child.stringValue != nil
+            if let value = child.stringValue {
+                if Self.mustKeep(value, named: name.isEmpty ? place : name, in: parent, under: place) { return }
+                if !parent.isBinaryData(name, child) { child.editText(name == "arguments" ? arguments : text) }
+                return
+            }
             switch name {
-            case "role", "type", "call_id", "tool_call_id", "tool_use_id", "thought_signature", "encrypted_content",
-                "encrypted_index":
-                if !isText { rewriteAll(&child) }
-            case "id" where isText && !parent.blockType.isEmpty: break
-            case "arguments" where isText: child.editText(arguments)
-            case "input" where !isText: rewriteArguments(&child)
-            default:
-                // The provider fetches a file's URL, which may be signed.
-                let namesFile = name.hasSuffix("_url") || isFile && name == "url"
-                guard !(namesFile && isText), !parent.isBinaryData(name, child) else { return }
-                rewriteConversation(&child, isFile: namesFile || name == "source")
+            case "input", "arguments": rewriteArguments(&child)
+            case "parameters", "input_schema", "input_examples", "output_schema": rewriteAll(&child)
+            default: rewriteConversation(&child, under: name.isEmpty ? place : name)
             }
         }
+    }
+
+    /// Whether a string belongs to the protocol, so that a placeholder in it would break the request.
+    private static func mustKeep(_ value: String, named name: String, in parent: JSONNode, under place: String) -> Bool
+    {
+        switch name {
+        case "content", "text": return false
+        case "role", "type", "call_id", "tool_call_id", "tool_use_id", "thought_signature", "encrypted_content",
+            "encrypted_index", "tool_name", "tool_names", "toolset_name", "namespace", "server_label", "server_name",
+            "mcp_server_name", "allowed_tools", "exclude_tools", "clear_tool_inputs":
+            return isIdentifier(value)
+        case "id": return !parent.blockType.isEmpty && isIdentifier(value)
+        case "name": return namesTool(parent, under: place) && isIdentifier(value)
+        default:
+            let isFile = fileFields.contains(name) || name == "url" && (place == "source" || fileFields.contains(place))
+            return isFile && ImageSource.isExemptFromRedaction(value)
+        }
+    }
+
+    private static let fileFields: Set<String> = ["audio_url", "document_url", "file_url", "image_url", "video_url"]
+    private static let toolFields: Set<String> = [
+        "custom", "definition", "function", "function_call", "reference", "remove", "tool", "tool_choice", "tools",
+    ]
+
+    /// Whether an object defines, calls or refers to a tool. A message's `name` is that of a person.
+    private static func namesTool(_ object: JSONNode, under place: String) -> Bool {
+        let type = object.blockType
+        return toolFields.contains(place) || type.hasSuffix("tool_use") || type.hasSuffix("_call")
+            || type.hasSuffix("_call_output") || object["role"]?.stringValue == "tool"
+    }
+
+    private static func isIdentifier(_ value: String) -> Bool {
+        !value.utf8.contains { $0 <= UInt8(ascii: " ") || $0 == UInt8(ascii: "@") }
     }
 
     /// As text, the member names give the detector its context, and numbers are checked too.

@@ -7,7 +7,17 @@ public struct OriginalRequest: Sendable {
         var value: String
     }
 
+    /// The endpoint of the dialect that the client has called.
+    public enum Operation: String, Sendable {
+        case chat
+        /// OpenAI's text completions.
+        case completion
+        /// The Responses API's compaction of a conversation.
+        case compaction
+    }
+
     public let dialect: Dialect
+    public var operation = Operation.chat
     var body: JSONNode
     var headers: [Header]
     /// Parameters that no translation can express, and without which the response would be wrong.
@@ -28,7 +38,10 @@ public struct OriginalRequest: Sendable {
     var bytes: [UInt8] { body.written(from: source) }
 
     /// The member of the body that holds the messages.
-    var conversationField: String { dialect == .openAIResponses ? "input" : "messages" }
+    var conversationField: String {
+        if operation == .completion { return "prompt" }
+        return dialect == .openAIResponses ? "input" : "messages"
+    }
 
     /// Returns an essential parameter that this provider cannot or may not receive.
     public func unsupportedParameter(at provider: ProviderConfiguration) -> String? {
@@ -66,7 +79,8 @@ public struct OriginalRequest: Sendable {
 
 extension OriginalRequest: Hashable {
     public static func == (left: OriginalRequest, right: OriginalRequest) -> Bool {
-        left.dialect == right.dialect && left.headers == right.headers && left.bytes == right.bytes
+        left.dialect == right.dialect && left.operation == right.operation && left.headers == right.headers
+            && left.bytes == right.bytes
     }
 
     public func hash(into hasher: inout Hasher) { hasher.combine(dialect) }

@@ -19,6 +19,15 @@ extension ProviderConfiguration {
         self.dialect == other || other == .openAIResponses && self.urls.responses != nil
     }
 
+    /// Returns this provider with its own endpoint for an operation, or nil if it has none.
+    func withEndpoint(for operation: OriginalRequest.Operation) -> ProviderConfiguration? {
+        switch operation {
+        case .chat: self
+        case .completion: self.urls.completions.map { addressed(to: $0, in: .openAIChat) }
+        case .compaction: self.urls.compaction.map { addressed(to: $0, in: .openAIResponses) }
+        }
+    }
+
     /// Returns this provider with the Responses dialect, if it has both and the request gains from that one.
     func withResponsesDialect(for request: ChatRequest) -> ProviderConfiguration? {
         guard let url = self.urls.responses else { return nil }
@@ -29,9 +38,13 @@ extension ProviderConfiguration {
                 losesReasoning && effort != self.quirks.reasoningEffortWithTools && original.essentialParameters.isEmpty
         }
         guard losesReasoning || request.original?.dialect == .openAIResponses else { return nil }
+        return addressed(to: url, in: .openAIResponses)
+    }
+
+    private func addressed(to url: EgressURL, in dialect: Dialect) -> ProviderConfiguration {
         var provider = self
         provider.update { fields in
-            fields.dialect = .openAIResponses
+            fields.dialect = dialect
             fields.urls = ProviderURLs(chat: url, chatStream: url, embeddings: nil)
         }
         return provider

@@ -32,6 +32,10 @@ struct ProviderAccess: Sendable, Hashable {
     var platform: CloudPlatform?
     var credential = Credential.dialectHeader
     var envelope = Envelope.plain
+    /// The operator's further headers.
+    var headers: [HTTPHeader] = []
+    /// The secret values among them, which are masked in errors like keys.
+    var secretHeaders: [ProviderKey] = []
 
     /// Returns what follows the base URL in place of the dialect's own path.
     func path(_ own: String, model: String, isStream: Bool = false) -> String {
@@ -40,7 +44,7 @@ struct ProviderAccess: Sendable, Hashable {
         switch envelope {
         case .plain: return own
         case .azureDeployment(let version):
-            let deployment = own == OpenAIResponses.path ? "" : "/deployments/\(segment)"
+            let deployment = own.hasPrefix(OpenAIResponses.path) ? "" : "/deployments/\(segment)"
             return "\(deployment)\(own)?api-version=\(version)"
         case .bedrock: return "/model/\(segment)/\(isStream ? "invoke-with-response-stream" : "invoke")"
         case .vertexAnthropic:
@@ -52,8 +56,18 @@ struct ProviderAccess: Sendable, Hashable {
     /// Returns the key if the dialect's own header carries it. Otherwise `finalize` adds it.
     func dialectKey(_ key: ProviderKey?) -> ProviderKey? { credential == .dialectHeader ? key : nil }
 
+    /// The name of the header that carries the key.
+    func headerName(for key: ProviderKey, in dialect: Dialect?) -> String? {
+        switch credential {
+        case .dialectHeader: dialect?.wire.headers(key).first?.name
+        case .azureHeader: "api-key"
+        case .bearer, .awsSignature: "Authorization"
+        }
+    }
+
     /// Adapts the body and adds the credential. This is the last change to a request, because it may sign it.
     func finalize(_ request: inout EgressRequest, key: ProviderKey?) {
+        for header in headers { Self.add(header, to: &request.headers) }
         request.body = wrapped(request.body, headers: &request.headers)
         guard let key else { return }
         switch credential {
@@ -63,6 +77,15 @@ struct ProviderAccess: Sendable, Hashable {
         case .awsSignature(let service, let region):
             key.aws?.sign(&request, service: service, region: region, at: .system())
         }
+    }
+
+    /// The operator's header replaces the client's, except that their beta flags are combined.
+    private static func add(_ header: HTTPHeader, to headers: inout [HTTPHeader]) {
+        let name = header.name.lowercased()
+        let clientFlags = name == BetaFlags.header ? headers[name] : nil
+        headers.removeAll { $0.name.lowercased() == name }
+        guard let clientFlags else { return headers.append(header) }
+        headers.append(HTTPHeader(name, BetaFlags.parse("\(clientFlags),\(header.value)").joined(separator: ",")))
     }
 
     private func wrapped(_ source: [UInt8], headers: inout [HTTPHeader]) -> [UInt8] {

@@ -16,7 +16,7 @@ struct KeyPool: Sendable {
     private static let rejectionTime = Duration.seconds(60)
 
     private var turn = 0
-    /// By the key's fingerprint, which is 0 for a provider without keys.
+    /// By the key's fingerprint, which is 0 for a provider without keys, or by the ID of a `ModelPause`.
     private var cooldowns: [UInt64: Cooldown] = [:]
     /// Until when each model that the provider did not know is skipped.
     private var unknownModels: [ModelUse: ContinuousClock.Instant] = [:]
@@ -30,7 +30,8 @@ struct KeyPool: Sendable {
     /// The usable keys take turns, but a session keeps its key, because keys of different accounts share no prompt cache.
     /// - Returns: nil for a provider without keys.
     mutating func choose(
-        among keys: [ProviderKey], standing: ProviderStanding, affinity: Affinity?, at now: ContinuousClock.Instant
+        among keys: [ProviderKey], pauseMask: UInt64, standing: ProviderStanding, affinity: Affinity?,
+        at now: ContinuousClock.Instant
     ) throws(CallRefusal) -> ProviderKey? {
         let count = max(1, keys.count)
         let first = affinity?.position(among: count) ?? turn
@@ -40,9 +41,12 @@ struct KeyPool: Sendable {
             let key = keys.isEmpty ? nil : keys[position]
             let fingerprint = key?.fingerprint ?? 0
             let known = standing.keys[fingerprint]
-            let cooldown = cooldowns[fingerprint].flatMap { $0.end > now ? $0 : nil }
-            if known?.isDisabled == true || cooldown?.reason == .noKey { continue }
-            if let until = [known?.limitedUntil, cooldown?.end].compactMap({ $0 }).max(), until > now {
+            let isRejected = cooldowns[fingerprint].map { $0.reason == .noKey && $0.end > now } ?? false
+            if known?.isDisabled == true || isRejected { continue }
+            let pause = fingerprint ^ pauseMask
+            let cooldown = cooldowns[pause].flatMap { $0.end > now ? $0 : nil }
+            let until = max(known?.limitedUntil ?? now, standing.keys[pause]?.limitedUntil ?? now, cooldown?.end ?? now)
+            if until > now {
                 if until <= refusal.until ?? until {
                     refusal = CallRefusal(reason: cooldown?.reason ?? .limited, until: until)
                 }
@@ -54,18 +58,23 @@ struct KeyPool: Sendable {
         throw refusal
     }
 
-    /// - Returns: how long all nodes should skip the key, if the provider has said so.
+    /// - Returns: how long all nodes should skip the model with this key, if the provider has said so.
     mutating func coolDown(
-        key: UInt64, use: ModelUse, after failure: ProviderFailure, at now: ContinuousClock.Instant
+        pause: UInt64, use: ModelUse, after failure: ProviderFailure, atMost longest: Duration,
+        at now: ContinuousClock.Instant
     ) -> Duration? {
         switch failure {
-        case .limited(.concurrency, let wait, _):
-            cooldowns[key] = Cooldown(end: now + (wait ?? .milliseconds(250)))
-        case .limited(.capacity, let wait, _):
-            cooldowns[key] = Cooldown(end: now + (wait ?? .seconds(1)), reason: .capacity)
-        case .limited(.rate, let wait, _):
-            cooldowns[key] = Cooldown(end: now + (wait ?? .seconds(1)))
-            return wait
+        case .limited(let kind, let requested, _):
+            cooldowns = cooldowns.filter { $0.value.end > now }
+            let wait = requested.map { min($0, longest) }
+            switch kind {
+            case .request: break
+            case .concurrency: cooldowns[pause] = Cooldown(end: now + (wait ?? .milliseconds(250)))
+            case .capacity: cooldowns[pause] = Cooldown(end: now + (wait ?? .seconds(1)), reason: .capacity)
+            case .rate:
+                cooldowns[pause] = Cooldown(end: now + (wait ?? .seconds(1)))
+                return wait
+            }
         case .unknownModel: unknownModels[use] = now + Self.rejectionTime
         // Only a probe disables a key.
         case .credential, .retryable, .refused, .denied, .cancelled: break

@@ -2,18 +2,25 @@ import Synchronization
 
 /// The running probes of keys. Calls that fail at the same time share one probe.
 final class KeyProbes: Sendable {
+    enum Topic: Sendable, Hashable {
+        case access, rateLimit
+        case betaFlag(String)
+    }
+
     struct Subject: Sendable, Hashable {
         let deployment: DeploymentID
         let key: UInt64
+        var topic = Topic.access
     }
 
-    enum Verdict: Sendable {
+    enum Verdict: Sendable, Equatable {
         case accepted
         case refused
         /// The model does not exist, or the key is valid only for other models.
         case modelUnavailable
         /// The key's file now holds another key.
         case replaced
+        case limited(retryAfter: Duration?)
         /// The probe failed for a reason that says nothing about the key.
         case unknown
     }

@@ -10,6 +10,8 @@ struct ProviderGate: Sendable {
         fileprivate let model: String
         /// Nil where the provider has none.
         let key: ProviderKey?
+        /// The `ModelPause` that a rate limit of this call begins.
+        let pauseID: UInt64
         fileprivate let epoch: UInt64
         let start: ContinuousClock.Instant
     }
@@ -89,13 +91,15 @@ struct ProviderGate: Sendable {
         if isSuspected, latency.running.count(where: \.isUnderSuspicion) >= breaker.policy.callsUnderSuspicion {
             throw CallRefusal(reason: .suspected)
         }
-        let key = try keys.choose(among: provider.keys, standing: standing, affinity: affinity, at: now)
+        let mask = provider.pauseMask(of: use.kind == .embeddings ? provider.embeddingModel ?? use.model : use.model)
+        let key = try keys.choose(
+            among: provider.keys, pauseMask: mask, standing: standing, affinity: affinity, at: now)
         if let refusal = limits.refusal(inFlight: latency.running.count, tokens: tokens, at: now) { throw refusal }
         limits.use(tokens: tokens, at: now)
         let number = latency.start(use.kind, tokens: tokens, isUnderSuspicion: isSuspected, at: now)
         return Pass(
-            number: number, provider: provider.id, kind: use.kind, model: use.model, key: key, epoch: standing.epoch,
-            start: now)
+            number: number, provider: provider.id, kind: use.kind, model: use.model, key: key,
+            pauseID: (key?.fingerprint ?? 0) ^ mask, epoch: standing.epoch, start: now)
     }
 
     // MARK: After a call
@@ -115,10 +119,11 @@ struct ProviderGate: Sendable {
         switch ending {
         case .succeeded: return breaker.count(isSuccess: true, under: pass.epoch, at: now) ? [.outcome] : []
         case .failed(let failure):
-            let key = pass.key?.fingerprint ?? 0
             let use = KeyPool.ModelUse(model: pass.model, kind: pass.kind)
-            guard let wait = keys.coolDown(key: key, use: use, after: failure, at: now) else { return [] }
-            return [.keyLimited(provider.id, key: key, wait)]
+            // No probe has confirmed a limit that is reported in the middle of a stream.
+            let longest = call.hasContent ? ModelPause.longestUnconfirmed : ModelPause.longest
+            let wait = keys.coolDown(pause: pass.pauseID, use: use, after: failure, atMost: longest, at: now)
+            return wait.map { [.keyLimited(provider.id, key: pass.pauseID, $0)] } ?? []
         case .givenUp: return []
         }
     }

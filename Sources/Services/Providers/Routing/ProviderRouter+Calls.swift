@@ -8,8 +8,8 @@ extension ProviderRouter {
     func ask(
         _ request: ChatRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, _ deadlines: EgressDeadlines
     ) async -> ProviderCall.Answer<ChatCompletion> {
-        let provider = provider.withResponsesDialect(for: request) ?? provider
-        return await send(request, to: provider, isStream: false) { adapted in
+        await send(request, to: provider, key: key, isStream: false, until: .now + deadlines.total) { adapted in
+            let provider = adapted.provider
             var answer = await exchange { () throws(ProviderFailure) in
                 try ProviderCall.chat(
                     adapted.request, to: provider, key: key, isStream: false, deadlines: deadlines, limits: limits)
@@ -33,8 +33,8 @@ extension ProviderRouter {
         _ request: ChatRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, _ deadlines: EgressDeadlines,
         until end: ContinuousClock.Instant
     ) async -> ProviderCall.Answer<OpenStream> {
-        let provider = provider.withResponsesDialect(for: request) ?? provider
-        return await send(request, to: provider, isStream: true) { adapted in
+        await send(request, to: provider, key: key, isStream: true, until: end) { adapted in
+            let provider = adapted.provider
             do throws(ProviderFailure) {
                 let call = try ProviderCall.chat(
                     adapted.request, to: provider, key: key, isStream: true, deadlines: deadlines, limits: limits)
@@ -50,26 +50,25 @@ extension ProviderRouter {
 
     /// Sends a request, and after each rejection its next variant.
     private func send<Value>(
-        _ request: ChatRequest, to provider: ProviderConfiguration, isStream: Bool,
-        _ call: (AdaptedRequest) async -> ProviderCall.Answer<Value>
+        _ request: ChatRequest, to provider: ProviderConfiguration, key: ProviderKey?, isStream: Bool,
+        until end: ContinuousClock.Instant, _ call: (AdaptedRequest) async -> ProviderCall.Answer<Value>
     ) async -> ProviderCall.Answer<Value> {
         do throws(ProviderFailure) {
-            var variants = try RequestVariants(request, for: provider)
             var learned = state.withLock { $0.learned[provider.deploymentID] } ?? LearnedQuirks()
+            let knownRepairs = learned.repairs.repairs(for: request)
+            var variants = RequestVariants(request, repairs: knownRepairs)
             var sent = try variants.prepare(for: provider, learned: learned, hooks: hooks)
             var answer = await call(sent.adapted)
-            while let text = answer.rejection {
-                let rejected = sent.adapted.request
-                if learned.learn(from: text, of: rejected, by: provider) {
-                    state.withLock { $0.learned[provider.deploymentID] = learned }
-                } else if !variants.lowerOutputLimit(after: text, of: rejected, by: provider), !variants.simplify() {
+            while !answer.wasAccepted, case .failure(let failure) = answer.result {
+                let rejected = sent.adapted
+                guard await advance(&variants, &learned, after: failure, of: rejected, key: key, until: end) else {
                     break
                 }
                 sent = try variants.prepare(for: provider, learned: learned, hooks: hooks)
-                if sent.adapted.request.isSent(like: rejected, to: provider, isStream: isStream) { continue }
+                if sent.adapted.isSent(like: rejected, isStream: isStream) { continue }
                 logger.info(
                     "provider rejected the request; sending a simpler one",
-                    metadata: ["provider": "\(provider.id)", "error": "\(text)"])
+                    metadata: ["provider": "\(provider.id)", "error": "\(failure.detail)"])
                 answer = await call(sent.adapted)
             }
             if !answer.wasAccepted, case .failure(.refused(.contextLength, _)) = answer.result,
@@ -78,9 +77,10 @@ extension ProviderRouter {
                 sent = try variants.prepare(for: provider, learned: learned, hooks: hooks)
                 answer = await call(sent.adapted)
             }
-            answer.changes = RequestChanges(
-                dropped: sent.adapted.dropped + variants.dropped, isRedacted: sent.isRedacted,
-                isForwarded: !sent.adapted.isTranslated, redactedValues: sent.adapted.request.redactedValues)
+            if answer.wasAccepted, variants.generalRepairs != knownRepairs {
+                withLearnedQuirks(of: provider) { $0.repairs.remember(variants.generalRepairs, for: request) }
+            }
+            answer.changes = sent.changes
             return answer
         } catch {
             return ProviderCall.Answer(result: .failure(error))
@@ -104,12 +104,5 @@ extension ProviderRouter {
         }
         answer.wasAccepted = wasAccepted
         return answer
-    }
-}
-
-extension ProviderCall.Answer {
-    /// The provider's message, if it rejected the request as invalid.
-    fileprivate var rejection: String? {
-        if !wasAccepted, case .failure(.refused(.invalid, let text)) = result { text } else { nil }
     }
 }

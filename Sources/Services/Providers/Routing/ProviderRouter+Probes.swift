@@ -12,7 +12,7 @@ extension ProviderRouter {
         guard let provider = providers.first(where: { $0.id == id }) else {
             return .retryable(.overloadedHere, "this node does not know the provider")
         }
-        let failure = await sendProbe(to: provider, key: usableKey(of: provider))
+        let failure = await sendProbe(probeRequest, to: provider, key: usableKey(of: provider))
         return failure?.isFaultOfProvider == true ? failure : nil
     }
 
@@ -43,14 +43,19 @@ extension ProviderRouter {
             case .refused, .replaced: return failure
             case .accepted where problem == .forbidden: return .refused(.invalid, "status 403: \(text)")
             case .modelUnavailable where isChat: return .unknownModel(text)
-            case .accepted, .modelUnavailable, .unknown: return .refused(.accountLimit, text)
+            case .accepted, .modelUnavailable, .limited, .unknown: return .refused(.accountLimit, text)
             }
         case .unknownModel(let text) where isChat:
             switch await verdict(on: asked.pass.key, at: asked.provider, until: end) {
             case .modelUnavailable: return failure
             case .accepted: return .refused(.invalid, text)
-            case .refused, .replaced, .unknown: return .refused(.accountLimit, text)
+            case .refused, .replaced, .limited, .unknown: return .refused(.accountLimit, text)
             }
+        case .limited(let kind, let wait?, let text) where kind != .request && wait > ModelPause.longestUnconfirmed:
+            guard case .limited(let confirmed) = await probeRateLimit(of: asked, until: end) else {
+                return .limited(.request, retryAfter: wait, text)
+            }
+            return .limited(kind, retryAfter: min(wait, confirmed ?? ModelPause.longestUnconfirmed), text)
         case .unknownModel, .retryable, .limited, .refused, .denied, .cancelled: return failure
         }
     }
@@ -62,18 +67,31 @@ extension ProviderRouter {
         return await keyProbes.verdict(on: subject, until: end) { await self.probe(key, at: provider) }
     }
 
+    private func probeRateLimit(of asked: AskedProvider, until end: ContinuousClock.Instant) async -> KeyProbes.Verdict
+    {
+        let provider = asked.provider
+        let pass = asked.pass
+        let subject = KeyProbes.Subject(deployment: provider.deploymentID, key: pass.pauseID, topic: .rateLimit)
+        return await keyProbes.verdict(on: subject, until: min(end, .now + ModelPause.confirmationTime)) {
+            if pass.kind == .embeddings {
+                return KeyProbes.Verdict(await self.sendEmbeddingProbe(to: provider, key: pass.key))
+            }
+            return KeyProbes.Verdict(await self.sendProbe(self.probeRequest, to: provider, key: pass.key))
+        }
+    }
+
     /// Disables the key if the provider refuses it.
     private func probe(_ key: ProviderKey?, at provider: ProviderConfiguration) async -> KeyProbes.Verdict {
         await rereadKeyFiles()
         guard let current = providers.first(where: { $0.id == provider.id }), key.map(current.keys.contains) ?? true
         else { return .replaced }
-        let failure = await sendProbe(to: provider, key: key)
+        let failure = await sendProbe(probeRequest, to: provider, key: key)
         guard case .credential(let problem, let text) = failure else { return KeyProbes.Verdict(failure) }
         // A key may have permission or credit for some models only.
         for other in current.allModels where problem != .rejected && other.model != provider.model {
-            switch KeyProbes.Verdict(await sendProbe(to: other, key: key)) {
+            switch KeyProbes.Verdict(await sendProbe(probeRequest, to: other, key: key)) {
             case .accepted: return .modelUnavailable
-            case .unknown: return .unknown
+            case .limited, .unknown: return .unknown
             case .refused, .modelUnavailable, .replaced: continue
             }
         }
@@ -84,32 +102,52 @@ extension ProviderRouter {
         return .refused
     }
 
-    private func sendProbe(to provider: ProviderConfiguration, key: ProviderKey?) async -> ProviderFailure? {
+    var probeRequest: ChatRequest {
+        ChatRequest([ChatMessage(.user, "Say ok.")], maximumOutputTokens: limits.probeTokens)
+    }
+
+    func sendProbe(_ request: ChatRequest, to provider: ProviderConfiguration, key: ProviderKey?) async
+        -> ProviderFailure?
+    {
+        await bookedProbe(.unary, at: provider) { deadlines in
+            await exchange { () throws(ProviderFailure) in
+                try ProviderCall.chat(
+                    request, to: provider, key: key, isStream: false, deadlines: deadlines, limits: limits)
+            } read: {
+                ProviderCall.completion($0, from: provider, key: key, limits: limits, now: Date())
+            }
+        }
+    }
+
+    private func sendEmbeddingProbe(to provider: ProviderConfiguration, key: ProviderKey?) async -> ProviderFailure? {
+        await bookedProbe(.embeddings, at: provider) { await ask(EmbeddingRequest(["Say ok."]), provider, key, $0) }
+    }
+
+    private func bookedProbe<Value>(
+        _ kind: ProviderGate.CallKind, at provider: ProviderConfiguration,
+        _ call: (EgressDeadlines) async -> ProviderCall.Answer<Value>
+    ) async -> ProviderFailure? {
         var deadlines = provider.deadlines
         deadlines.total = min(deadlines.total, policy.probeTime)
-        let request = ChatRequest([ChatMessage(.user, "Say ok.")], maximumOutputTokens: limits.probeTokens)
         let start = ContinuousClock.now
-        let answer = await exchange { () throws(ProviderFailure) in
-            try ProviderCall.chat(
-                request, to: provider, key: key, isStream: false, deadlines: deadlines, limits: limits)
-        } read: {
-            ProviderCall.completion($0, from: provider, key: key, limits: limits, now: Date())
-        }
+        let answer = await call(deadlines)
         var failure: ProviderFailure?
         if case .failure(let error) = answer.result { failure = error }
-        book(answer.usage, failure: failure, of: provider, since: start, for: SpendingAccount(principal: "(probe)"))
+        let account = SpendingAccount(principal: "(probe)")
+        book(answer.usage, failure: failure, of: provider, kind: kind, since: start, for: account)
         return failure
     }
 }
 
 extension KeyProbes.Verdict {
-    fileprivate init(_ failure: ProviderFailure?) {
+    init(_ failure: ProviderFailure?) {
         switch failure {
         // A model may spend the probe's few tokens on reasoning, or reject so small a limit.
         case nil, .retryable(.cutAnswer, _), .retryable(.emptyAnswer, _), .refused(.invalid, _): self = .accepted
         case .credential: self = .refused
         case .unknownModel: self = .modelUnavailable
-        case .retryable, .limited, .refused, .denied, .cancelled: self = .unknown
+        case .limited(_, let wait, _): self = .limited(retryAfter: wait)
+        case .retryable, .refused, .denied, .cancelled: self = .unknown
         }
     }
 }

@@ -105,7 +105,8 @@ extension ChatRequest {
 
 extension OriginalRequest {
     fileprivate var cacheIdentity: JSONValue {
-        [.string(dialect.rawValue), JSONValue(body), .array(headers.map { [.string($0.name), .string($0.value)] })]
+        let endpoint = operation == .chat ? dialect.rawValue : operation.rawValue
+        return [.string(endpoint), JSONValue(body), .array(headers.map { [.string($0.name), .string($0.value)] })]
     }
 }
 
