@@ -130,7 +130,11 @@ def test_a_stream_that_is_left_has_the_cache_hits_of_its_conversation(gateway, v
     for count, prompt in (2, "long " * 8000), (3, "else " * 8000):
         leave_stream(gateway, vendor, [chat_body("word", None, "delta")], prompt)
         calls = ledger(gateway, settings, count)
-    assert [(call["cost_usd"], call["estimated"]) for call in calls] == [(0.00445, False), (0.00445, True), (0.05, True)]
+    assert [(call["cost_usd"], call["estimated"]) for call in calls] == [
+        (0.00445, False),
+        (0.00445, True),
+        (0.05, True),
+    ]
 
 
 def test_tiny_costs_add_up_in_the_ledger_and_in_budgets(gateway, vendor, provider):

@@ -50,8 +50,13 @@ def test_a_refusal_in_a_stream_is_sent_once_and_affects_no_other_call(gateway, v
     ("dialect", "events"),
     [
         ("openai_responses", [response_event("failed", error=None), error(type="too_many_requests")]),
-        ("anthropic", [EVENTS[0] | {"message": {"usage": {"input_tokens": 900, "output_tokens": 4}}},
-                       error(type="rate_limit_error")]),
+        (
+            "anthropic",
+            [
+                EVENTS[0] | {"message": {"usage": {"input_tokens": 900, "output_tokens": 4}}},
+                error(type="rate_limit_error"),
+            ],
+        ),
         ("gemini", [error(status="RESOURCE_EXHAUSTED")]),
     ],
 )
@@ -85,7 +90,9 @@ def test_an_error_after_the_first_token_keeps_its_kind(gateway, vendor, provider
 
     vendor.respond = respond
     prompt = {"input": "hello"} if path == "/v1/responses" else {"messages": HELLO, "max_tokens": 50}
-    with gateway.http.stream("POST", gateway.cluster.url + path, json={"model": "m", "stream": True, **prompt}) as reply:
+    with gateway.http.stream(
+        "POST", gateway.cluster.url + path, json={"model": "m", "stream": True, **prompt}
+    ) as reply:
         has_begun.set()
         text = reply.read().decode()
     assert json.dumps(expected) in text and TEXT in text

@@ -76,7 +76,7 @@ struct ProviderCallTests {
     @Test("an answer without content is a failure that says why, and its cost is known")
     func useless() throws {
         let table = [
-            ("tool_calls", "empty_answer"), ("length", "cut_answer"), ("content_filter", "content_policy"),
+            ("stop", "empty_answer"), ("length", "cut_answer"), ("content_filter", "content_policy"),
             ("error", "malformed_response"), ("new", "empty_answer"),
         ]
         for (finish, kind) in table {
@@ -87,11 +87,11 @@ struct ProviderCallTests {
         }
     }
 
-    @Test("a response that ends regularly may be empty")
+    @Test("where the request names texts to stop at, an answer may be empty")
     func emptyAnswer() throws {
         let body = #"{"choices":[{"message":{"content":""},"finish_reason":"stop"}]}"#
         let answer = ProviderCall.completion(
-            try reply(200, [], body), from: try provider(.openAIChat), key: nil, limits: limits,
+            try reply(200, [], body), from: try provider(.openAIChat), key: nil, mayBeEmpty: .stop, limits: limits,
             now: Date())
         #expect(try answer.result.get().text.isEmpty)
     }

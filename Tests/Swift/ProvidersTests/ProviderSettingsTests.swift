@@ -220,13 +220,13 @@ struct ProviderSettingsTests {
         #expect(problems([valid, valid]) == ["providers[1].id"])
     }
 
-    @Test("cost is exact, rounded once, and never overflows")
+    @Test("cost is exact, and never overflows")
     func cost() {
         let price = ProviderPrice(inputPerMillionTokens: MicroUSD(350_000), outputPerMillionTokens: MicroUSD(750_000))
         #expect(price.cost(of: TokenUsage(input: 1_000_000, output: 1_000_000)) == MicroUSD(1_100_000))
-        #expect(price.cost(of: TokenUsage(input: 1, output: 0)) == .zero)
-        #expect(price.cost(of: TokenUsage(input: 1, output: 1)) == MicroUSD(1))
-        #expect(price.cost(of: TokenUsage(input: 0, output: 2)) == MicroUSD(2), "1.5 is rounded up")
+        #expect(price.cost(of: TokenUsage(input: 1, output: 0)).digits == "0.00000035")
+        #expect(price.cost(of: TokenUsage(input: 1, output: 1)) == MicroUSD(1, remainder: 100_000))
+        #expect(price.cost(of: TokenUsage(input: 0, output: 2)).amount == 2, "1.5 is rounded up")
         #expect(price.cost(of: TokenUsage(input: .max, output: .max)).amount > 0)
         #expect(MicroUSD(.max) + MicroUSD(1) == MicroUSD(.max))
         #expect(

@@ -46,7 +46,7 @@ struct StreamEquivalenceTests {
         let provider = try provider(dialect)
         for seed in 0..<100 as Range<UInt64> {
             var sample = ResponseSample(seed: seed)
-            var decoder = ChatStreamDecoder(provider, stops: ["ab"], limits: ProviderLimits())
+            var decoder = ChatStreamDecoder(provider, mayBeEmpty: .stop, stops: ["ab"], limits: ProviderLimits())
             var events: [ChatEvent] = []
             let body = sample.stream(dialect).flatMap(\.utf8)
             for piece in sample.split(body) where !decoder.isComplete { events += try decoder.receive(piece) }

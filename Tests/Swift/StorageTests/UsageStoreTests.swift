@@ -1,5 +1,6 @@
 import ClusterState
 import Logging
+import Postgres
 import Storage
 import Telemetry
 import TestSupport
@@ -33,7 +34,7 @@ struct UsageStoreTests {
             ]
             for round in rounds {
                 for table in ["usage_calls", "usage_rollups"] {
-                    try await database.execute("ALTER TABLE \(table) RENAME \(round.rename)")
+                    _ = try await database.pool.query("ALTER TABLE \(table) RENAME \(round.rename)")
                 }
                 var batch = UsageBatch()
                 for var call in calls[round.calls] {

@@ -39,7 +39,7 @@ extension MessagesFormat {
         output.appendEvent("error") { json in
             json.name("error")
             json.value([
-                "type": problem.code == .overloaded ? "overloaded_error" : "api_error",
+                "type": .string(problem.messagesErrorType),
                 "message": .string(problem.detail ?? problem.code.title),
             ])
         }

@@ -88,5 +88,7 @@ extension Problem {
 extension ProviderAttempt {
     fileprivate var failure: ProviderFailure? { if case .failed(let failure) = outcome { failure } else { nil } }
 
-    fileprivate var exceedsAccount: Bool { if case .failed(.refused(.accountLimit, _)) = outcome { true } else { false } }
+    fileprivate var exceedsAccount: Bool {
+        if case .failed(.refused(.accountLimit, _)) = outcome { true } else { false }
+    }
 }

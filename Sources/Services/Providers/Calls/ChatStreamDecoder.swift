@@ -123,7 +123,8 @@ public struct ChatStreamDecoder: Sendable {
         }
         let error = ProviderFailure(inBand: json, keys: provider.keys + provider.access.secretHeaders, limits: limits)
         // A server that cannot stream sends the whole response as one document.
-        guard let received = messages.isDocument ? provider.dialect.wire.completion(json)?.events : stream.receive(json) else {
+        guard let received = messages.isDocument ? provider.dialect.wire.completion(json)?.events : stream.receive(json)
+        else {
             throw error ?? .retryable(.malformedResponse, "the response does not match the provider's dialect")
         }
         if !hasModel, responseID == nil { responseID = json.responseID }

@@ -25,9 +25,10 @@ extension ProviderFailure {
 
     /// Returns what is wrong with a response that ended for this reason, or nil if it is the model's answer.
     ///
-    /// A regular end needs no content. An unknown reason counts as regular if there is content.
+    /// An unknown reason counts as regular if there is content.
     init?(_ finish: FinishReason, hasContent: Bool, mayBeEmpty: EmptyEndings) {
         switch finish {
+        case .stop where !hasContent && mayBeEmpty.contains(.stop): return nil
         case .length where !hasContent && mayBeEmpty.contains(.length): return nil
         case .other(let reason) where Self.abortReasons.contains(reason.lowercased()):
             self = .retryable(.malformedResponse, "the provider aborted the response (\(reason))")
@@ -39,23 +40,29 @@ extension ProviderFailure {
             self = .refused(.contentPolicy, "the provider withheld the response (content policy)")
         case .length where !hasContent:
             self = .retryable(.cutAnswer, "the token limit was reached before any output text")
-        case .toolCalls where !hasContent:
-            self = .retryable(.emptyAnswer, "the response lacks the tool call that it announces")
+        case .stop where !hasContent, .toolCalls where !hasContent:
+            self = .retryable(.emptyAnswer, "the response has no text")
         case .stop, .length, .contentFilter, .toolCalls: return nil
         }
     }
 }
 
-/// The endings besides `stop` with which a response without content is the true result of a request.
+/// The endings with which a response without content is the true result of a request.
 struct EmptyEndings: OptionSet, Sendable {
     let rawValue: UInt8
 
+    static let stop = EmptyEndings(rawValue: 1)
     static let length = EmptyEndings(rawValue: 2)
     /// The client reads the provider's own blocks and finish reason, which the router may not know.
     static let any = EmptyEndings(rawValue: 4)
 }
 
 extension ChatRequest {
-    /// Reasoning may use up the client's own limit.
-    var emptyEndings: EmptyEndings { maximumOutputTokens == nil ? [] : .length }
+    /// Reasoning may use up the client's own limit. Only a built-in agent, which sets `answerTokens`, cannot use a
+    /// regular end without text: it would ask the same model again.
+    var emptyEndings: EmptyEndings {
+        var endings: EmptyEndings = maximumOutputTokens == nil ? [] : .length
+        if answerTokens == nil || messages.last?.role == .tool { endings.insert(.stop) }
+        return endings
+    }
 }

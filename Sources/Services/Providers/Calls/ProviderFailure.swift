@@ -25,7 +25,7 @@ public enum RetryableCause: Sendable, Hashable {
     case serverError(status: Int)
     /// An answer that is not in the dialect.
     case malformedResponse
-    /// The model did not finish its response. Another one may.
+    /// The model gave no usable response. Another one may.
     case emptyAnswer
     case tooLarge
     /// The limit on output tokens was used up before the first word.

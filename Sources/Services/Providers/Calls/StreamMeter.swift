@@ -40,6 +40,8 @@ struct StreamMeter: Sendable {
         let thoughts = max(reasoningBytes, encryptedBytes / 4 * 3) / ChatRequest.bytesPerToken
         var usage = reported ?? TokenUsage(input: 0, output: 0)
         if thoughts > 0, usage.reasoning ?? 0 == 0 { usage.reasoning = thoughts }
+        // Anthropic reports a few output tokens before the model has begun.
+        if contentBytes == 0, usage.reasoning ?? 0 == 0 { usage.output = 0 }
         usage.output = max(usage.output, contentBytes / ChatRequest.bytesPerToken + (usage.reasoning ?? 0))
         usage.isEstimate = true
         return usage

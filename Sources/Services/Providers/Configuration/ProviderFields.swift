@@ -9,6 +9,7 @@ struct ProviderFields {
         .embeddingBase64, .embeddingTokens,
     ]
     private static let prices = Set(PriceList.chatFields.map(\.key) + [.longPromptTokens, .priceID])
+        .union(PriceList.additionalKeys).subtracting(PriceList.factorKeys)
     /// Beside `model`, these fields describe that model only.
     private static let facts = prices.union([.model, .modelName, .contextTokens, .maxOutputTokens, .deprecatedAfter])
 

@@ -25,7 +25,7 @@ extension ProviderGate.CallKind {
             $0["gen_ai.request.stream"] = self == .stream
         }
         let response = ResponseSpan(span)
-        if let usage = answer.usage { response.record(.usage(usage)) }
+        if let usage = answer.usage, usage.input > 0 { response.record(.usage(usage)) }
         switch answer.result {
         case .failure(let failure): response.end(failure: failure)
         case .success(let value):

@@ -31,6 +31,8 @@ struct LatencyTracker: Sendable {
 
     /// The statistics of this node's calls.
     private(set) var own = ProviderFigures()
+    /// Exact, while `own` has whole micro-dollars.
+    private var totalCost = MicroUSD.zero
     /// The sum over the other nodes that report.
     var others = ProviderFigures()
     /// In the order of their numbers.
@@ -79,7 +81,8 @@ struct LatencyTracker: Sendable {
     mutating func add(_ usage: TokenUsage?, _ cost: MicroUSD) {
         own.inputTokens += usage?.input ?? 0
         own.outputTokens += usage?.output ?? 0
-        own.costMicroUSD += cost.amount
+        totalCost += cost
+        own.costMicroUSD = totalCost.amount
     }
 
     private func position(of number: UInt64) -> Int? {

@@ -12,11 +12,11 @@ public final class Bill: Sendable {
     public var usage: TokenUsage { sum.withLock { $0.usage } }
     public var cost: MicroUSD { sum.withLock { $0.cost } }
 
-    func add(_ record: UsageRecord) {
+    func add(_ record: UsageRecord, roundedTo cost: MicroUSD? = nil) {
         guard let usage = record.usage else { return }
         sum.withLock { sum in
             sum.usage = sum.usage + usage
-            sum.cost = sum.cost + record.cost
+            sum.cost = sum.cost + (cost ?? record.cost)
         }
     }
 }

@@ -55,12 +55,12 @@ struct UsageHistory: Sendable {
     }
 
     /// Returns the usage of a record, improved if it is an estimate.
-    func improvedUsage(of record: UsageRecord, outputLimit: Int?, at now: ContinuousClock.Instant) -> TokenUsage? {
+    func improvedUsage(of record: UsageRecord, outputLimit: Int, at now: ContinuousClock.Instant) -> TokenUsage? {
         guard var usage = record.usage, usage.isEstimate else { return record.usage }
         let deployment = DeploymentID(provider: record.provider, model: record.model)
         if usage.reasoning ?? 0 == 0, let last = outputs[deployment] {
             let paced = Int(Double(last.tokens) * min(1, record.latency / last.latency))
-            let hidden = min(paced, outputLimit ?? paced) - usage.output
+            let hidden = min(paced, outputLimit) - usage.output
             if hidden > 0 {
                 usage.reasoning = hidden
                 usage.output += hidden

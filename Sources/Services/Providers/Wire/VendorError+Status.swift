@@ -9,7 +9,9 @@ extension VendorError {
         401: ["unauthenticated"],
         403: ["permission_error", "permission_denied"],
         404: ["not_found_error", "not_found", "deploymentnotfound"],
-        429: ["rate_limit_error", "rate_limit_exceeded", "ratelimitreached", "too_many_requests", "resource_exhausted"],
+        429: [
+            "rate_limit_error", "rate_limit_exceeded", "ratelimitreached", "too_many_requests", "resource_exhausted",
+        ],
     ]
     /// Vendors keep adding codes of these families, all of which describe the request.
     private static let requestCodePrefixes = ["invalid_", "image_", "unsupported_", "missing_"]

@@ -58,7 +58,9 @@ public struct UsageStore: Sendable {
         return try found.decoded { row throws(PostgresError) in try UsageSQL.call(row, layout) }
     }
 
-    private func currentLayout(of cluster: ClusterIdentity, operation: StaticString) async throws(StorageError) -> UsageLayout {
+    private func currentLayout(of cluster: ClusterIdentity, operation: StaticString) async throws(StorageError)
+        -> UsageLayout
+    {
         let rows = try await pool.rows(UsageLayout.probe, of: cluster, operation: operation, timeout: Self.timeout)
         return rows.isEmpty ? .basic : .detailed
     }

@@ -158,7 +158,7 @@ struct ProviderRouterTests {
         }
     }
 
-    @Test("there may be nothing to say after a tool's result")
+    @Test("an agent accepts an empty response only after a tool's result")
     func emptyAnswer() async throws {
         let server = try answering(200, #"{"choices":[{"message":{"content":""},"finish_reason":"stop"}]}"#)
         defer { server.stop() }
@@ -166,12 +166,15 @@ struct ProviderRouterTests {
             var request = question
             request.messages.append(
                 ChatMessage(.assistant, "", toolCalls: [ToolCall(id: "1", name: "f", arguments: "{}")]))
+            request.answerTokens = 100
             request.messages.append(ChatMessage(.tool, "done", toolCallID: "1"))
             let answer = try await router.complete(request, RoutingOptions(account: account))
             #expect(answer.value.text.isEmpty)
+            var report = question
+            report.answerTokens = 100
             for _ in 0..<6 {
                 await #expect(throws: RoutingError.self) {
-                    try await router.complete(question, RoutingOptions(account: account))
+                    try await router.complete(report, RoutingOptions(account: account))
                 }
             }
             #expect(router.trips.isEmpty, "an empty answer is no illness")
