@@ -37,7 +37,7 @@ enum ProviderPrinting {
     }
 
     private static func name(of entry: JSONValue) -> String {
-        let model = TaskPrinting.plain(entry["model"])
+        let model = TaskPrinting.plain(entry["model"]) + (entry["priced"] == .bool(false) ? " (no price)" : "")
         guard let end = entry["deprecated_after"]?.stringValue else { return model }
         let word = entry["deprecated"] == .bool(true) ? "gone since" : "until"
         return "\(model) (\(word) \(end.prefix(10)))"

@@ -66,7 +66,14 @@ export function Providers(): ReactElement {
                     {
                       header: "Spend",
                       kind: "number",
-                      cell: (provider) => dollars(amountOf(usage, provider.provider_id, "cost_usd")),
+                      cell: (provider) => (
+                        <>
+                          {dollars(amountOf(usage, provider.provider_id, "cost_usd"))}
+                          {provider.models?.some((model) => !model.priced) && (
+                            <span className="muted small block">no price</span>
+                          )}
+                        </>
+                      ),
                     },
                     may("provider:admin") && {
                       header: "Actions",

@@ -163,5 +163,5 @@ extension ProviderAttempt {
 }
 
 extension JSONWriter {
-    mutating func dollars(_ cost: MicroUSD) { decimal(UInt64(max(0, cost.amount)), digits: 6) }
+    mutating func dollars(_ cost: MicroUSD) { raw(max(cost, .zero).digits.utf8) }
 }

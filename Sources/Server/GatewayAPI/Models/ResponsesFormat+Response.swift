@@ -36,7 +36,7 @@ extension ResponsesFormat {
     }
 
     static func error(_ problem: Problem) -> JSONValue {
-        ["code": "server_error", "message": .string(problem.detail ?? problem.code.title)]
+        ["code": .string(problem.responsesErrorCode), "message": .string(problem.detail ?? problem.code.title)]
     }
 
     /// The free text of a call to a custom tool.

@@ -47,6 +47,7 @@ struct ProviderLine {
     private func model(_ configuration: ProviderConfiguration, _ json: inout JSONWriter) {
         json.field("dialect", configuration.dialect.rawValue)
         json.field("model", configuration.model)
+        json.field("priced", configuration.price.isKnown)
         json.field(
             "prices",
             object: { json in

@@ -35,7 +35,7 @@ extension Schemas {
             "limits": object([
                 "requests_per_minute": nullable(integer), "tokens_per_minute": nullable(integer),
                 "concurrent_requests": nullable(integer),
-            ]), "deprecated_after": nullable(time), "deprecated": boolean,
+            ]), "deprecated_after": nullable(time), "deprecated": boolean, "priced": boolean,
         ], required: ["provider_id", "tier", "dialect", "model", "configured"])
 
     private static let modelPrices = object([
@@ -44,7 +44,7 @@ extension Schemas {
 
     private static let providerModel = record([
         "model": string, "model_name": string, "dialect": string, "weight": nullable(integer), "prices": modelPrices,
-        "deprecated_after": nullable(time), "deprecated": boolean,
+        "deprecated_after": nullable(time), "deprecated": boolean, "priced": boolean,
     ])
 
     private static let pausedModel = record(["model": string, "key": nullable(string), "limited_until": time])

@@ -31,10 +31,11 @@ extension NodeConfiguration: CustomStringConvertible {
     }
 
     private static func modelFields(of provider: ProviderConfiguration) -> [String] {
+        func price(_ amount: MicroUSD) -> String { provider.price.isKnown ? "\(amount.dollars)" : "null" }
         var fields = [
             "model: \"\(provider.model)\"", "dialect: \(provider.dialect.rawValue)",
-            "input_usd_per_million_tokens: \(provider.price.inputPerMillionTokens.dollars)",
-            "output_usd_per_million_tokens: \(provider.price.outputPerMillionTokens.dollars)",
+            "input_usd_per_million_tokens: \(price(provider.price.inputPerMillionTokens))",
+            "output_usd_per_million_tokens: \(price(provider.price.outputPerMillionTokens))",
         ]
         if provider.modelName != provider.model { fields.append("model_name: \"\(provider.modelName)\"") }
         if let weight = provider.weight { fields.append("weight: \(weight)") }

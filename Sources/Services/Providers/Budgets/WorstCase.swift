@@ -50,6 +50,6 @@ extension ChatRequest {
     var requestedTier: ServiceTier? {
         guard let body = original?.body else { return nil }
         let names = [body["speed"]?.stringValue, body["service_tier"]?.stringValue].compactMap { $0 }
-        return names.first { $0 == "priority" || $0 == "fast" }.flatMap { ServiceTier($0) }
+        return names.compactMap { ServiceTier($0) }.first { $0 != .flex }
     }
 }

@@ -66,6 +66,8 @@ extension ProviderCall {
         /// Whether the provider responded with a 2xx status. It then bills the call, however it ends.
         var wasAccepted: Bool = false
         var changes = RequestChanges()
+        /// The provider's ID of the request, or else of its response.
+        var requestID: String?
     }
 
     /// - Parameter mayBeEmpty: see ``ProviderFailure/init(_:hasContent:mayBeEmpty:)``.
@@ -112,17 +114,19 @@ extension ProviderCall {
     ) -> Answer<Value> {
         var keys = provider.access.secretHeaders
         if let key { keys.append(key) }
-        guard (200..<300).contains(reply.status) else {
-            return Answer(result: .failure(ProviderFailure(reply, keys: keys, limits: limits, now: now)))
+        var answer: Answer<Value>
+        if !(200..<300).contains(reply.status) {
+            answer = Answer(result: .failure(ProviderFailure(reply, keys: keys, limits: limits, now: now)))
+        } else if let json = JSONValue.read(reply.body) {
+            let mismatch = "the response does not match the provider's dialect"
+            answer = read(json) ?? Answer(result: .failure(.retryable(.malformedResponse, mismatch)))
+            // A response with an error keeps its token counts.
+            if let error = ProviderFailure(inBand: json, keys: keys, limits: limits) { answer.result = .failure(error) }
+            answer.requestID = json.responseID
+        } else {
+            answer = Answer(result: .failure(.retryable(.malformedResponse, "the response is not JSON")))
         }
-        guard let json = JSONValue.read(reply.body) else {
-            return Answer(result: .failure(.retryable(.malformedResponse, "the response is not JSON")))
-        }
-        if let error = ProviderFailure(inBand: json, keys: keys, limits: limits) {
-            return Answer(result: .failure(error))
-        }
-        return read(json)
-            ?? Answer(
-                result: .failure(.retryable(.malformedResponse, "the response does not match the provider's dialect")))
+        answer.add(ResponseHeaders(reply.head.headers, of: provider))
+        return answer
     }
 }

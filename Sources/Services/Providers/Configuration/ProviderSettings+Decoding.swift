@@ -8,6 +8,23 @@ extension ProviderSettings: Decodable {
         case priceID = "price_id"
         case cacheWriteUSDPerMillionTokens = "cache_write_usd_per_million_tokens"
         case longCacheWriteUSDPerMillionTokens = "cache_write_1h_usd_per_million_tokens"
+        case flexInput = "flex_input_usd_per_million_tokens"
+        case flexOutput = "flex_output_usd_per_million_tokens"
+        case flexCachedInput = "flex_cached_input_usd_per_million_tokens"
+        case priorityInput = "priority_input_usd_per_million_tokens"
+        case priorityOutput = "priority_output_usd_per_million_tokens"
+        case priorityCachedInput = "priority_cached_input_usd_per_million_tokens"
+        case fastInput = "fast_input_usd_per_million_tokens"
+        case fastOutput = "fast_output_usd_per_million_tokens"
+        case fastCachedInput = "fast_cached_input_usd_per_million_tokens"
+        case ultrafastInput = "ultrafast_input_usd_per_million_tokens"
+        case ultrafastOutput = "ultrafast_output_usd_per_million_tokens"
+        case ultrafastCachedInput = "ultrafast_cached_input_usd_per_million_tokens"
+        case audioInput = "audio_input_usd_per_million_tokens"
+        case audioOutput = "audio_output_usd_per_million_tokens"
+        case priceFactor = "price_factor"
+        case regionalPriceFactor = "regional_price_factor"
+        case usInferencePriceFactor = "us_inference_price_factor"
         case modelFamily = "model_family"
         case cachedInputUSDPerMillionTokens = "cached_input_usd_per_million_tokens"
         case embeddingUSDPerMillionTokens = "embedding_usd_per_million_tokens"
@@ -141,6 +158,10 @@ extension ProviderSettings: Decodable {
         jsonSchema = value(.jsonSchema)
         replayReasoning = value(.replayReasoning)
         toolCallIDs = value(.toolCallIDs)
+        for key in PriceList.additionalKeys {
+            let price: Double? = value(key)
+            additionalPrices[key] = price
+        }
         unreadableFields = unreadable
     }
 

@@ -25,6 +25,8 @@ public struct ProviderSettings: Sendable, Equatable {
     public var priceID: String?
     public var cacheWriteUSDPerMillionTokens: Double?
     public var longCacheWriteUSDPerMillionTokens: Double?
+    /// The prices of service tiers and audio, and the price factors.
+    var additionalPrices: [CodingKeys: Double] = [:]
     public var embeddingModel: String?
     /// The environment variables that hold a key each.
     public var apiKeyEnv: [String]?

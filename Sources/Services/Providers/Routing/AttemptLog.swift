@@ -36,7 +36,9 @@ struct AttemptLog: Sendable {
 
     mutating func end(_ provider: ProviderConfiguration, _ outcome: ProviderAttempt.Outcome, _ record: UsageRecord) {
         if awaited?.provider == provider.id { awaited = nil }
-        if case .failed(.refused(let cause, let text)) = outcome, cause != .accountLimit { lastRefusal = (cause, text) }
+        if case .failed(.refused(let cause, let text)) = outcome, cause != .accountLimit, cause != .permission {
+            lastRefusal = (cause, text)
+        }
         var attempt = ProviderAttempt(
             provider: provider.id, model: provider.model, outcome: outcome, elapsed: record.latency,
             usage: record.usage, cost: record.cost)
@@ -62,7 +64,7 @@ struct AttemptLog: Sendable {
             return nil
         }
         let causes = failures.compactMap { if case .refused(let cause, _) = $0 { cause } else { nil } }
-        let refusals = causes.count { $0 != .unsupported && $0 != .accountLimit && $0 != .requestSize }
+        let refusals = causes.count { $0 == .invalid || $0 == .contextLength || $0 == .contentPolicy }
         // A provider that was skipped may support what the others lack.
         let isUnsupported = causes.allSatisfy { $0 == .unsupported }
         let isComplete = causes.count == (isUnsupported ? attempts.count : failures.count)

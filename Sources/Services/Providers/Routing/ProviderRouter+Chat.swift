@@ -39,7 +39,7 @@ extension ProviderRouter {
                 guard case .success(let completion) = answer.result else { return answer }
                 if answer.usage?.input ?? 0 == 0, answer.usage?.output ?? 0 == 0 {
                     let bytes = completion.events.reduce(0) { $0 + $1.textBytes }
-                    answer.usage = TokenUsage(input: request.estimatedTokens, output: bytes / ChatRequest.bytesPerToken)
+                    answer.usage = .estimate(input: request.estimatedTokens, output: bytes / ChatRequest.bytesPerToken)
                 }
                 if completion.finish == .length, request.maximumOutputTokens == nil, request.affordableTokens == nil,
                     provider.limitsAnswers || request.answerTokens != nil
@@ -79,12 +79,18 @@ extension ProviderRouter {
         }
         state.withLock { $0.board.received(won.pass, at: .now) }
         // The stream may last for minutes, so it keeps no reference to the prompt.
-        let streamed = RoutedCall(options: options, kind: .stream, estimate: call.estimate)
+        var streamed = call
+        streamed.conversation = []
         return RoutedStream(
             provider: won.provider.id, model: won.provider.model, attempts: won.attempts,
             changes: won.changes, estimatedInput: call.estimate.input, stream: won.value
-        ) { [weak self] ending, usage in
-            self?.finish(won, ending, streamed.record(of: won.asked, ending, usage), options)
+        ) { [weak self, streamed] ending, usage in
+            var billed: TokenUsage? = usage
+            if case .failed(let failure) = ending, failure.isFree(after: usage) { billed = nil }
+            let requestID = won.record.requestID
+            if let record = self?.record(of: won.asked, for: streamed, ending, billed, requestID: requestID) {
+                self?.finish(won, ending, record, options)
+            }
             var outcome = ProviderAttempt.Outcome.completed
             if case .failed(let failure) = ending {
                 outcome = .failed(failure)
@@ -121,6 +127,7 @@ extension ProviderRouter {
     ) throws(RoutingError) -> RoutedCall {
         var call = RoutedCall(options: options, kind: kind, estimate: estimatedUsage(of: request))
         call.conversation = request.messages
+        call.prompt = UsageHistory.Prompt(request.messages, estimatedTokens: call.estimate.input)
         call.outputLimit = OutputLimit(request)
         guard request.fileCount > 0 else { return call }
         let allowed = permittedProviders(options)

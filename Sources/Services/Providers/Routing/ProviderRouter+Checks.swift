@@ -50,13 +50,19 @@ extension ProviderRouter {
         let start = ContinuousClock.now
         var wasCalled = false
         var usage: TokenUsage?
+        var requestID: String?
         var failure: ProviderFailure?
         defer {
-            if wasCalled { book(usage, failure: failure, of: provider, kind: call.kind, since: start, for: account) }
+            if wasCalled {
+                book(
+                    usage, failure: failure, requestID: requestID, of: provider, kind: call.kind, since: start,
+                    for: account)
+            }
         }
         func booked<Value>(_ answer: ProviderCall.Answer<Value>) throws(ProviderFailure) -> Value {
             wasCalled = true
             usage = answer.usage
+            requestID = answer.requestID
             if case .failure(let failure) = answer.result { usage = billedUsage(of: answer, failure, call) }
             return try answer.result.get()
         }
@@ -71,9 +77,8 @@ extension ProviderRouter {
             case .stream:
                 let stream = try booked(
                     await open(request, provider, key, deadlines, until: .now + time))
-                var completion = ChatCompletion()
-                defer { usage = completion.usage }
-                while let events = try await stream.next() { for event in events { completion.append(event) } }
+                defer { usage = stream.usage(estimatedInput: request.estimatedTokens) }
+                while try await stream.next() != nil {}
             case .tools:
                 guard provider.quirks.takesTools else {
                     return CheckResult(status: .unsupported, detail: "tools is false")

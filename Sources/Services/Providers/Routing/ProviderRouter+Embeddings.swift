@@ -66,7 +66,7 @@ extension ProviderRouter {
         }
         answer.changes.isRedacted = sent.inputs != batch.inputs
         if case .success = answer.result, answer.usage?.input ?? 0 == 0 {
-            answer.usage = TokenUsage(input: batch.tokenCounts.reduce(0, +), output: 0)
+            answer.usage = .estimate(input: batch.tokenCounts.reduce(0, +), output: 0)
         }
         return answer
     }

@@ -11,7 +11,8 @@ extension ProviderRouter {
         let (provider, pass, answer) = (answered.asked.provider, answered.asked.pass, answered.answer)
         switch answer.result {
         case .success(let value):
-            let record = call.record(of: answered.asked, .succeeded, answer.usage)
+            let usage = call.kind == .stream ? nil : answer.usage
+            let record = self.record(of: answered.asked, for: call, .succeeded, usage, requestID: answer.requestID)
             log.end(provider, .completed, record)
             return .success(
                 Won(
@@ -37,7 +38,8 @@ extension ProviderRouter {
         switch answer.result {
         case .success:
             if call.kind == .stream { state.withLock { $0.board.received(asked.pass, at: .now) } }
-            record = call.record(of: asked, .succeeded, answer.usage ?? presumedUsage(of: call))
+            let usage = answer.usage?.withInput(estimatedAt: call.estimate.input) ?? presumedUsage(of: call)
+            record = self.record(of: asked, for: call, .succeeded, usage, requestID: answer.requestID)
             finish(asked.pass, .succeeded, record, on: nil)
         case .failure(let failure):
             let closed = close(answered, failure, for: call, on: nil)
@@ -68,34 +70,14 @@ extension ProviderRouter {
             && (!isTimeUp || state.withLock { $0.board.hangs(asked.pass, at: .now) })
         let isGivenUp = failure == .cancelled || (isTimeUp && !isFault)
         let ending = isGivenUp ? ProviderGate.Ending.givenUp : .failed(failure)
-        let record = call.record(of: asked, ending, billedUsage(of: answered.answer, failure, call))
+        let usage = billedUsage(of: answered.answer, failure, call)
+        let record = self.record(of: asked, for: call, ending, usage, requestID: answered.answer.requestID)
         finish(asked.pass, ending, record, on: bill)
         return (record, isFault)
     }
 
     /// By which a deadline may be early or late.
     private static let timerSlack: Duration = .milliseconds(50)
-
-    /// What a failed call is booked at: nothing if the provider rejected it or never received it, else its reported
-    /// counts, or our estimate.
-    func billedUsage<Value>(
-        of answer: ProviderCall.Answer<Value>, _ failure: ProviderFailure, _ call: RoutedCall
-    ) -> TokenUsage? {
-        if let reported = answer.usage { return reported.raised(to: TokenUsage(input: call.estimate.input, output: 0)) }
-        switch failure {
-        case .cancelled, .retryable(.tooLarge, _): return presumedUsage(of: call)
-        case .retryable(.timeout(let phase), _): return phase == .connect ? nil : presumedUsage(of: call)
-        // An error in the body of a 2xx response.
-        case .retryable(.serverError, _), .limited, .credential, .unknownModel, .denied: return nil
-        case .retryable, .refused: return answer.wasAccepted ? presumedUsage(of: call) : nil
-        }
-    }
-
-    /// Of a call whose provider does not say. It bills those too that nobody waited for.
-    func presumedUsage(of call: RoutedCall) -> TokenUsage {
-        let output = call.kind == .stream ? 0 : min(call.estimate.output, limits.estimatedOutputTokens)
-        return TokenUsage(input: call.estimate.input, output: output)
-    }
 
     /// These calls count against their providers.
     func count(_ failures: [ProviderGate.Pass]) {

@@ -134,7 +134,9 @@ extension ProviderRouter {
         var failure: ProviderFailure?
         if case .failure(let error) = answer.result { failure = error }
         let account = SpendingAccount(principal: "(probe)")
-        book(answer.usage, failure: failure, of: provider, kind: kind, since: start, for: account)
+        book(
+            answer.usage, failure: failure, requestID: answer.requestID, of: provider, kind: kind, since: start,
+            for: account)
         return failure
     }
 }

@@ -11,6 +11,9 @@ struct RoutedCall: Sendable {
     var outputLimit = OutputLimit.unlimited
     /// Supplies the affinity if the options have none.
     var conversation: [ChatMessage] = []
+    var prompt: UsageHistory.Prompt?
+    /// The counts of the response, which are the best estimate for the calls that it has overtaken.
+    var winnerUsage: TokenUsage?
     /// When its time is up.
     let end: ContinuousClock.Instant
 
@@ -160,9 +163,12 @@ extension ProviderRouter {
             }
         }
         count(blame.judge(isAnswered: won != nil))
+        var decided = call
+        decided.winnerUsage = won?.record.usage
+        if !asked.isEmpty { calls.redirectUnheard { [decided] in self.closeUnheard($0, for: decided) } }
         calls.leave(cancelling: won == nil)
         for slower in asked {
-            let estimate = estimate(ofRunning: slower, for: call)
+            let estimate = estimate(ofRunning: slower, for: decided)
             log.end(slower.provider, .overtaken, estimate)
             call.options.bill?.add(estimate)
         }

@@ -15,6 +15,9 @@ public final class ProviderRouter: Sendable {
         var learned: [DeploymentID: LearnedQuirks] = [:]
         var budgets: BudgetKeeper
         var usageObserver: (@Sendable (UsageRecord) -> Void)?
+        var history = UsageHistory()
+        var payerCosts = CostRounder<Payer>()
+        var taskCosts = CostRounder<String>()
         var hedges = HedgeAllowance()
         /// Requests one after the other to which nobody had an answer. When providers fail alike no circuit opens, so that requests must
         /// not use up their time in vain.

@@ -14,14 +14,22 @@ final class RunningCalls<Ending: Sendable>: Sendable {
         var hasLeft = false
     }
 
+    private struct Receiver: Sendable {
+        let receive: @Sendable (Ending) -> Void
+    }
+
     private let state = Mutex(State())
-    private let unheard: @Sendable (Ending) -> Void
+    private let unheard: Mutex<Receiver>
     private let executor: (any TaskExecutor)?
 
     /// - Parameter unheard: gets what ends after ``leave(cancelling:)``.
     init(on executor: (any TaskExecutor)?, unheard: @escaping @Sendable (Ending) -> Void) {
         self.executor = executor
-        self.unheard = unheard
+        self.unheard = Mutex(Receiver(receive: unheard))
+    }
+
+    func redirectUnheard(to receive: @escaping @Sendable (Ending) -> Void) {
+        unheard.withLock { $0 = Receiver(receive: receive) }
     }
 
     func begin(_ call: @escaping @Sendable () async -> Ending) {
@@ -58,7 +66,7 @@ final class RunningCalls<Ending: Sendable>: Sendable {
             return state
         }
         if isCancelled { for task in last.tasks { task.cancel() } }
-        for ending in last.endings { unheard(ending) }
+        for ending in last.endings { unheard.withLock { $0 }.receive(ending) }
     }
 
     func deliver(_ ending: Ending) {
@@ -67,7 +75,7 @@ final class RunningCalls<Ending: Sendable>: Sendable {
             return (state.hasLeft, state.reader.take())
         }
         reader?.resume()
-        if hasLeft { unheard(ending) }
+        if hasLeft { unheard.withLock { $0 }.receive(ending) }
     }
 
     private func wake() {

@@ -9,23 +9,30 @@ extension ProviderRouter {
 
     /// The only place where a call is booked: for the spending limits, the usage ledger and the request's bill.
     func book(_ record: UsageRecord, on bill: Bill?) {
+        let taskID = bill == nil ? nil : record.account.attribution?.step?.taskID
+        var billed = record.cost
         let observer = state.withLock { state in
             if let usage = record.usage {
-                state.budgets.ledger.book(Spending(usage, cost: record.cost), to: Payer(record.account))
+                let payer = Payer(record.account)
+                let cost = state.payerCosts.round(record.cost, for: payer)
+                state.budgets.ledger.book(Spending(usage, cost: cost), to: payer)
+                if let taskID { billed = state.taskCosts.round(record.cost, for: taskID) }
+                state.history.learn(from: record, at: .now)
             }
             return state.usageObserver
         }
         observer?(record)
-        bill?.add(record)
+        bill?.add(record, roundedTo: billed)
     }
 
     /// Books a call that was made outside the routing of a request.
     func book(
-        _ usage: TokenUsage?, failure: ProviderFailure?, of provider: ProviderConfiguration,
+        _ usage: TokenUsage?, failure: ProviderFailure?, requestID: String?, of provider: ProviderConfiguration,
         kind: ProviderGate.CallKind = .unary, since start: ContinuousClock.Instant, for account: SpendingAccount
     ) {
         let ending = failure.map(ProviderGate.Ending.failed) ?? .succeeded
-        let record = UsageRecord(ending, usage, of: provider, kind: kind, latency: .now - start, for: account)
+        var record = UsageRecord(ending, usage, of: provider, kind: kind, latency: .now - start, for: account)
+        record.requestID = requestID
         book(record, on: nil)
     }
 
@@ -65,9 +72,13 @@ extension UsageRecord {
             case .givenUp: "cancelled"
             case .failed(let failure): failure.kind
             }
+        let price = provider.price(of: kind)
         self.init(
             account: account, provider: provider.id, model: provider.model(of: kind), status: status, usage: usage,
-            cost: usage.map { provider.price(of: kind).cost(of: $0) } ?? .zero, latency: latency)
+            cost: usage.map { price.cost(of: $0) } ?? .zero, latency: latency)
+        guard let usage else { return }
+        isEstimate = usage.isEstimate || price.isApproximate(for: usage)
+        isUnpriced = !price.isKnown
     }
 }
 
@@ -80,7 +91,9 @@ extension ProviderConfiguration {
 extension RoutedCall {
     /// The record of one of this request's provider calls that ends now.
     func record(of asked: AskedProvider, _ ending: ProviderGate.Ending, _ usage: TokenUsage?) -> UsageRecord {
-        UsageRecord(
+        var record = UsageRecord(
             ending, usage, of: asked.provider, kind: kind, latency: .now - asked.pass.start, for: options.account)
+        record.prompt = prompt
+        return record
     }
 }

@@ -94,7 +94,7 @@ struct RouterMoneyTests {
         let server = try answering()
         let useless = try answering(
             200,
-            #"{"choices":[{"message":{"content":""},"finish_reason":"stop"}],"usage":{"prompt_tokens":900000,"completion_tokens":0}}"#
+            #"{"choices":[{"message":{"content":""},"finish_reason":"length"}],"usage":{"prompt_tokens":900000,"completion_tokens":0}}"#
         )
         defer { for server in [server, useless] { server.stop() } }
         var options = RoutingOptions(account: account, budget: .seconds(5))
