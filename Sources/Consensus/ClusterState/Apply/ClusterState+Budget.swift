@@ -21,7 +21,19 @@ extension ClusterState {
         guard command.id != 0, let session = entry.session else { return .rejected(.invalid(field: "id")) }
         let job = record.jobs.firstIndex { $0.step == command.holder.step }
         var reservations = job.map { record.jobs[$0].lease.reservations } ?? record.reservations
-        if reservations.contains(where: { $0.id == command.id }) { return .done(count: 1) }
+        let expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
+        if let known = reservations.firstIndex(where: { $0.id == command.id }) {
+            guard machineVersion >= Self.budgetSharesSince, command.microUsd == 0 else { return .done(count: 1) }
+            // The call is still running.
+            reservations[known].expiresAt = expiresAt
+            if let job {
+                record.jobs[job].lease.reservations = reservations
+            } else {
+                record.reservations = reservations
+            }
+            putTask(record, at: key)
+            return .done(count: 1)
+        }
         guard let budget = remainingBudget(of: key), command.microUsd <= budget.left else {
             if let job { record.jobs[job].lease.isOverBudget = true }
             if spec.asksForBudget, let job {
@@ -37,7 +49,7 @@ extension ClusterState {
         var reservation = BudgetReservation()
         reservation.id = command.id
         reservation.microUsd = command.amount(within: budget)
-        reservation.expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
+        reservation.expiresAt = expiresAt
         reservation.nodeID = session.node.rawValue
         reservation.bootID = session.boot.rawValue
         guard reservation.microUsd <= budget.unreserved, reservations.count < limits.reservationsPerLease else {

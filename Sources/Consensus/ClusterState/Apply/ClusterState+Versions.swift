@@ -113,6 +113,8 @@ extension ClusterState {
     public static let rewritesSince: UInt32 = 13
     /// Versions of workers, deployments and dry replays. A started step keeps its agent's prompt and model.
     public static let workerVersionsSince: UInt32 = 13
+    /// Nodes keep to their shares of budgets, limits can require prices, and a task's reservation can be extended.
+    public static let budgetSharesSince: UInt32 = 13
     /// A resume or an approval can change a task's budget, and children follow their parent's.
     public static let budgetChangesSince: UInt32 = 13
     /// An API key can be bound to a team.

@@ -70,6 +70,16 @@ package struct BudgetReserver: Sendable {
         return (try? await propose(command)) == true ? command.id : nil
     }
 
+    /// Extends a reservation until the calling task is cancelled, because a stream can outlast its request's timeout.
+    func keep(_ id: UInt64, for timeout: Duration) async {
+        // The command has no amount, so it reserves nothing if it arrives after the booking.
+        var command = newReservation(for: timeout)
+        command.id = id
+        while (try? await Task.sleep(for: max(timeout / 2, Self.bookingTime / 2))) != nil {
+            _ = try? await propose(command)
+        }
+    }
+
     /// Adds a cost in micro-dollars to the step.
     func book(_ cost: UInt64, freeing reservation: UInt64) async {
         var command = UsageReported()

@@ -10,6 +10,7 @@ package final class RequestReservation: SharedTaskBudget {
     private struct State {
         /// Nil between two reservations, and after a failure to renew.
         var current: (id: UInt64, limit: UInt64)?
+        var keeper: Task<Void, Never>?
         var costs: [CostEstimate] = []
         var failure: BudgetReserver.Failure?
         /// In micro-dollars: the cost of failed attempts that the task has already.
@@ -24,6 +25,7 @@ package final class RequestReservation: SharedTaskBudget {
     package init(_ reserver: BudgetReserver) { self.reserver = reserver }
 
     deinit {
+        state.withLock { $0.keeper }?.cancel()
         let (hedges, lateCost) = state.withLock { ($0.hedges, UInt64(clamping: $0.lateCost.amount)) }
         guard !hedges.isEmpty || lateCost > 0 else { return }
         let reserver = reserver
@@ -41,8 +43,10 @@ package final class RequestReservation: SharedTaskBudget {
         -> UInt64
     {
         let reserved = try await reserver.reserve(oneOf: costs, for: timeout)
+        let keeper = Task { [reserver] in await reserver.keep(reserved.id, for: timeout) }
         state.withLock { state in
             state.current = reserved
+            state.keeper = keeper
             state.costs = costs
         }
         return reserved.limit
@@ -59,6 +63,7 @@ package final class RequestReservation: SharedTaskBudget {
             state.hedges = []
             state.booked += cost
         }
+        before.keeper?.cancel()
         await reserver.book(cost, freeing: current.id)
         for id in before.hedges { await reserver.book(0, freeing: id) }
         do throws(BudgetReserver.Failure) {
@@ -87,6 +92,7 @@ package final class RequestReservation: SharedTaskBudget {
     /// Makes the report of the request's whole cost free the reservation, and removes what is booked already.
     package func complete(_ report: inout UsageReported) {
         let last = state.withLock { $0 }
+        last.keeper?.cancel()
         report.reservation = last.current?.id ?? 0
         report.usage.costMicroUsd -= min(last.booked, report.usage.costMicroUsd)
     }

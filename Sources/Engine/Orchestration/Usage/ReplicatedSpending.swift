@@ -82,8 +82,3 @@ struct ReplicatedSpending: SpendingLog {
         return .documentsChanged(.with { $0.changes = [change] })
     }
 }
-
-extension ClusterState {
-    /// A node that supports this version keeps to its shares of budgets, and refuses models without a required price.
-    public static let budgetSharesSince: UInt32 = 13
-}

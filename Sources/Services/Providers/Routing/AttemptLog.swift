@@ -56,6 +56,12 @@ struct AttemptLog: Sendable {
         }
     }
 
+    var hasPartialAnswer: Bool {
+        attempts.contains { attempt in
+            if case .failed(.retryable(.partialAnswer, _)) = attempt.outcome { true } else { false }
+        }
+    }
+
     /// Why nothing came, after all of these. A request that somebody could read and nobody took is at fault itself, unless others
     /// failed for reasons of their own.
     var error: RoutingError {

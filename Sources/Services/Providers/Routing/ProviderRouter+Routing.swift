@@ -107,7 +107,8 @@ extension ProviderRouter {
                         plan.passedOver(position, until: nil, isFinal: true)
                         continue
                     case .refused(let error) where isAlone:
-                        refusal = error
+                        // The caller gets the truncated response instead, with the attempts that it has cost.
+                        if !log.hasPartialAnswer { refusal = error }
                         break routing
                     case .tooExpensive, .refused, nil:
                         plan.staysAlone(position)
