@@ -155,6 +155,8 @@ AmasJournalDropped:
   amas_journal_dropped_checkpoints_total: "5+0"
 AmasPostgresLostWrites:
   amas_postgres_lost_total{kind="model_calls"}: ["0+0", "0 0 1+0"]
+AmasBudgetNearlySpent:
+  amas_budget_used_ratio{holder="team/billing",period="daily"}: ["0.79+0", "0.8+0"]
 AmasUsageDropped:
   amas_usage_dropped_total: ["5+0", "0+5"]
 AmasPostgresPoolSaturated:

@@ -1,5 +1,6 @@
 """Budgets, token rates and allowed models, and the ways around them that must stay closed."""
 
+import contextlib
 import json
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -39,17 +40,43 @@ def test_a_key_s_budget_holds_on_all_nodes(alice, key, period):
     assert key.api("GET", "/usage/limits")["limits"] == []
 
 
-def test_a_running_call_reserves_its_estimate(cluster, key):
-    key.limit(daily_usd=0.01)
+@contextlib.contextmanager
+def holding_the_budget(cluster, key):
+    """A running call reserves all of the key's budget. Yields a second call that waits for it."""
+    providers = cluster.providers
+    providers.held.clear()
+    providers.released.clear()
+    key.limit(daily_usd=5 * COST)
     with ThreadPoolExecutor() as pool:
-        running = pool.submit(key.chat, text="hold")
+        running = pool.submit(key.chat, text="hold", max_tokens=10_000)
         try:
-            assert cluster.providers.held.wait(60)
-            reply = key.chat()
+            assert providers.held.wait(60)
+            waiting = pool.submit(key.chat)
+            eventually(lambda: "\namas_budget_waiting_calls 1" in metrics(cluster), "a waiting call")
+            yield waiting
         finally:
-            cluster.providers.released.set()
+            providers.released.set()
     assert running.result().status == 200
-    assert reply.status == 429 and "reserved" in reply.text
+
+
+def metrics(cluster):
+    return cluster.send("GET", "/metrics", url=cluster.node_url("node1")).text
+
+
+def test_a_call_waits_for_a_reservation_as_long_as_its_timeout_allows(cluster, key):
+    with holding_the_budget(cluster, key) as waiting:
+        reply = key.chat(headers={"X-Amas-Timeout": "1"})
+        assert reply.status == 429 and "rate_limited" in reply.text and "reserved" in reply.text
+    assert waiting.result().status == 200
+    key.await_spending(2 * COST)
+    assert f'amas_budget_used_ratio{{holder="key/{key.id}",period="daily"}} 0.4' in metrics(cluster)
+
+
+@pytest.mark.parametrize(("limit", "status"), [(0, 429), (1000, 200), (None, 200)])
+def test_a_changed_limit_applies_to_waiting_calls(cluster, key, limit, status):
+    with holding_the_budget(cluster, key) as waiting:
+        key.limit(daily_usd=limit)
+        assert waiting.result().status == status
 
 
 def test_a_team_s_budget_is_shared_and_holds_without_naming_the_team(cluster, alice):

@@ -41,6 +41,15 @@ def alone(cluster, node, final_signal=None):
         eventually(lambda url=url, path=path: cluster.send("GET", path, url=url).status == 200, "the quorum")
 
 
+def test_a_node_without_a_quorum_spends_its_share_of_a_budget_and_no_more(cluster, key):
+    key.limit(daily_usd=90 * COST)
+    with alone(cluster, "node1"):
+        assert [key.chat(max_tokens=10_000).status for _ in range(3)] == [200] * 3
+        reply = key.chat(headers={"X-Amas-Timeout": "1"})
+        assert reply.status == 429 and "reserved" in reply.text
+    assert key.chat().status == 200
+
+
 @pytest.mark.parametrize("final_signal", [None, signal.SIGKILL, signal.SIGTERM])
 def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, alice, final_signal):
     name = unique("agent")

@@ -1,21 +1,30 @@
 import type { ReactElement } from "react";
 import { allPages, api } from "../../api/client";
+import { useAccount } from "../../api/session";
 import { useResource } from "../../api/useResource";
 import { Loaded } from "../../components/Feedback";
 import { Card } from "../../components/Layout";
 import { Table } from "../../components/Table";
 import { count, dollars } from "../../format";
+import { LimitEditor } from "./LimitEditor";
+
+/** The alert AmasBudgetNearlySpent has the same threshold. */
+const NEARLY_SPENT = 0.8;
 
 function Budget({ spent, limit }: { spent: number; limit: number | null }): ReactElement {
   if (limit === null) return <span className="muted">No limit</span>;
   return (
     <span className={spent >= limit ? "error" : undefined}>
       {dollars(spent)} of {dollars(limit)}
+      {spent >= limit * NEARLY_SPENT && (
+        <span className="small strong block">{spent >= limit ? "Spent" : "Nearly spent"}</span>
+      )}
     </span>
   );
 }
 
 export function Limits(): ReactElement {
+  const mayChange = useAccount().may("user:admin");
   const limits = useResource(
     "limits",
     () =>
@@ -26,7 +35,7 @@ export function Limits(): ReactElement {
     { pollSeconds: 5 },
   );
   return (
-    <Card title="Limits" note="Administrators set them with amas usage limit.">
+    <Card title="Limits" actions={mayChange && <LimitEditor />}>
       <Loaded resource={limits}>
         {(rows) => (
           <Table
@@ -38,10 +47,11 @@ export function Limits(): ReactElement {
               {
                 header: "Key or team",
                 kind: "main",
-                cell: ({ key, user, team, models }) => (
+                cell: ({ key, user, team, models, require_prices }) => (
                   <>
                     {team ? `Team ${team}` : `Key ${key} (${user ?? "expired"})`}
                     <span className="muted small block">{models ? models.join(", ") || "No model" : "All models"}</span>
+                    {require_prices && <span className="muted small block">Only models with a price</span>}
                   </>
                 ),
               },
@@ -56,6 +66,7 @@ export function Limits(): ReactElement {
                 cell: (row) => <Budget spent={row.spent_this_month_usd} limit={row.monthly_usd} />,
               },
               { header: "Tokens per minute", kind: "number", cell: (row) => count(row.tokens_per_minute) },
+              mayChange && { header: "Actions", kind: "actions", cell: (row) => <LimitEditor limits={row} /> },
             ]}
           />
         )}
