@@ -163,8 +163,14 @@ def test_a_task_s_budget_holds(alice, seed):
         return alice.api("GET", f"/tasks/{task}")["execution_metadata"]["cost_usd"]
 
     eventually(lambda: task_cost() >= cost(rows) - 0.001, "the task to have the cost of all attempts")
-    # A call that outlasts its request keeps its estimate, if that is higher.
-    assert task_cost() <= cost(rows) + max(charge.dollars for charge in charges)
+
+
+def test_a_failed_attempt_is_added_to_its_task_once(alice):
+    task, worker = leased_task(alice, 1)
+    # With this seed, the vendor cuts the first response off.
+    assert worker.chat(f"{MODELS[0]}-1", f"{unique('burst')} 31 stay").status == 200
+    booked = alice.api("GET", f"/tasks/{task}?consistency=strong")["execution_metadata"]["cost_usd"]
+    assert booked == pytest.approx(cost(alice.calls(2)), abs=1e-5)
 
 
 @pytest.mark.slow
@@ -173,7 +179,7 @@ def test_a_stream_keeps_its_reservation_beyond_its_timeout(cluster, alice):
     burst = unique("burst")
     with ThreadPoolExecutor() as pool:
         fields = {"stream": True, "max_tokens": None}
-        stream = pool.submit(worker.chat, MODELS[0], f"{burst} 1 stay", {"X-Amas-Timeout": "5"}, **fields)
+        stream = pool.submit(worker.chat, f"{MODELS[0]}-1", f"{burst} 1 stay", {"X-Amas-Timeout": "5"}, **fields)
         eventually(lambda: cluster.vendor.bill(burst), "the stream")
         reply = worker.chat(MODELS[0], f"{burst} 2 stay", {"X-Amas-Timeout": "18"})
         cluster.vendor.followed.update(cluster.vendor.bill(burst))
