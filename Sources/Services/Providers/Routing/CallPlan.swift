@@ -230,7 +230,8 @@ struct CallPlan: Sendable {
             asksOnce = true
         case .retryable: standings[candidate] = .resting(until: nil)
         // The provider is not paused for others, so only the plan keeps this request away.
-        case .limited(.request, let wait, _): standings[candidate] = wait.map { .deferred(until: now + $0) } ?? .out
+        case .limited(.request, let wait, _) where refusedKeys[candidate] + 1 >= candidates[candidate].keys:
+            standings[candidate] = wait.map { .deferred(until: now + $0) } ?? .out
         case .limited, .credential:
             refusedKeys[candidate] += 1
             standings[candidate] = refusedKeys[candidate] < candidates[candidate].keys ? .ready : .resting(until: nil)
