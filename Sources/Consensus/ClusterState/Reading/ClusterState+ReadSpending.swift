@@ -1,3 +1,5 @@
+public import Raft
+
 extension ClusterState {
     /// The number of the session's last spending report that this state includes; nil if the session is not open.
     public func lastSpendingReport(of session: Envelope.Session) -> UInt64? {
