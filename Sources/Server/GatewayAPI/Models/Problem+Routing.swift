@@ -21,8 +21,6 @@ extension Problem {
             if error.isRateLimited {
                 self.init(.rateLimited, "every provider of this model is rate limited (\(attempts))\(reason)")
                 retryAfterSeconds = 1
-            } else if let text, made.allSatisfy(\.exceedsAccount) {
-                self.init(RefusalCause.accountLimit, "\(text) (\(attempts))")
             } else {
                 let wasAsked = made.contains(where: \.wasMade)
                 self.init(
@@ -87,8 +85,4 @@ extension Problem {
 
 extension ProviderAttempt {
     fileprivate var failure: ProviderFailure? { if case .failed(let failure) = outcome { failure } else { nil } }
-
-    fileprivate var exceedsAccount: Bool {
-        if case .failed(.refused(.accountLimit, _)) = outcome { true } else { false }
-    }
 }

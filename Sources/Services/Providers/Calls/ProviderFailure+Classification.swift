@@ -63,7 +63,7 @@ extension ProviderFailure {
         case (401...403, _) where error.isMissingPermission: self = .refused(.permission, text)
         case (400..<500, .modelUnavailable): self = .unknownModel("status \(status): \(text)")
         case (413, _), (400, .requestSize): self = .refused(.requestSize, text)
-        case (429, _) where text.hasPrefix("Request too large"): self = .refused(.accountLimit, text)
+        case (429, _) where text.hasPrefix("Request too large"): self = .limited(.request, retryAfter: nil, text)
         case (500, .unservable): self = .refused(.invalid, text)
         case (401, _): self = .credential(.rejected, text)
         // The page of a gateway before the provider: it forbids this request, and has not looked at the key.

@@ -69,7 +69,7 @@ public enum RefusalCause: String, Sendable, Hashable {
     case contentPolicy
     /// The model lacks a capability that the request needs.
     case unsupported
-    /// The request is larger than this account may send at once, or names something that it may not use. That says nothing about other providers.
+    /// The request names something that this account may not use. That says nothing about other providers.
     case accountLimit
     /// The cloud platform's access policy does not allow this call. The key may work for other models or actions.
     case permission
@@ -147,6 +147,8 @@ extension ProviderFailure {
         case .retryable(.resolution, _), .retryable(.connect, _), .retryable(.tls, _), .retryable(.connectionLost, _),
             .credential(.rejected, _), .denied, .cancelled:
             nil
+        // A rejection of the key that no probe has confirmed has this cause too.
+        case .refused(.accountLimit, let text) where text.lowercased().contains("key"): nil
         case .retryable, .limited, .credential, .refused, .unknownModel: detail
         }
     }

@@ -80,7 +80,7 @@ struct RouterFaultTests {
             (403, #"{"error":{"message":"You do not have permission to access the File abc"}}"#, "account_limit"),
             (
                 429, #"{"error":{"message":"Request too large for m on tokens per min (TPM): Limit 30000"}}"#,
-                "account_limit"
+                "limited_request"
             ),
             (
                 403, #"{"error":{"code":"model_not_found","message":"Project has no access to model"}}"#,
