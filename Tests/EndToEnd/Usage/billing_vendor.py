@@ -55,7 +55,7 @@ class BillingVendor(ThreadingHTTPServer):
             fields = {"input_usd_per_million_tokens": input_price, "output_usd_per_million_tokens": output_price}
             if model != MODELS[0]:
                 fields["max_output_tokens"] = LONGEST_RESPONSE
-            providers.append(provider(name, model, int(tier), **fields))
+            providers.append(provider(name, model, int(tier), idle_timeout_seconds=300, **fields))
         return json.dumps(providers)
 
     def bill(self, burst=None):

@@ -51,7 +51,12 @@ extension GatewayRoutes {
 
     private func allowedModels(_ call: Call) throws(Problem) -> (ProviderConfiguration) -> [String] {
         let account = try account(of: call)
-        return { ($0.chatModels + $0.embeddingModels).filter(account.allows(model:)) }
+        let settings = router.settings
+        return { provider in
+            (provider.chatModels + provider.embeddingModels).filter {
+                account.allows(model: $0, of: provider, settings)
+            }
+        }
     }
 
     private static func model(_ name: String, of owner: String, _ json: inout JSONWriter) {

@@ -23,3 +23,12 @@ extension RoutedCall {
         return .quota(.model("the model is not allowed: \(rules.joined(separator: "; "))"))
     }
 }
+
+extension SpendingAccount {
+    /// Whether the account may call the provider's chat or embedding model of this name.
+    public func allows(model name: String, of provider: ProviderConfiguration, _ settings: RouterSettings) -> Bool {
+        guard allows(model: name) else { return false }
+        guard settings.requiresPrices || requiresPrices else { return true }
+        return (provider.serving(name)?.price(of: .unary) ?? provider.price(of: .embeddings)).isKnown
+    }
+}
