@@ -17,10 +17,10 @@ struct ClassificationTests {
 
     @Test("where the body says nothing, the status tells")
     func statuses() throws {
-        for status in [408, 409, 425, 499, 500, 502, 503, 504, 520, 599] {
+        for status in [408, 409, 424, 425, 499, 500, 502, 503, 504, 520, 599] {
             #expect(try failure(status, "x") == .retryable(.serverError(status: status), "x"))
         }
-        for status in [400, 405, 415, 422, 424, 434, 435] {
+        for status in [400, 405, 415, 422, 434, 435] {
             #expect(try failure(status, "x") == .refused(.invalid, "status \(status): x"))
         }
         for status in [404, 410] { #expect(try failure(status, "x") == .unknownModel("status \(status): x")) }

@@ -69,7 +69,7 @@ struct ProviderSettingsTests {
     @Test("what is not said has its default")
     func defaults() throws {
         let provider = try ProviderSettings.validated([valid]) { _ in nil }[0]
-        #expect(provider.keys.isEmpty && provider.price == .free)
+        #expect(provider.keys.isEmpty && !provider.price.isKnown && provider.price.inputPerMillionTokens == .zero)
         #expect(provider.deadlines == EgressDeadlines(total: ProviderLimits().longestTimeout))
         #expect(provider.wholeAnswerTime == provider.deadlines.total, "its first byte comes with its last")
         #expect(provider.maximumOutputTokens == nil && provider.trust == .system)

@@ -8,6 +8,7 @@ export interface Schemas {
     "last_used_at"?: string | null;
     "queues"?: Array<string>;
     "scopes": Array<string>;
+    "team"?: string | null;
     "title": string;
   };
   "APIKeyList": {
@@ -454,6 +455,17 @@ export interface Schemas {
     "tombstone_milliseconds"?: number | null;
     "type_limits"?: Record<string, number | null>;
   };
+  "CompactedResponse": {
+    "id": string;
+    "object": string;
+    "output": Array<{
+      "type": string;
+    }>;
+  };
+  "CompactionRequest": {
+    "input": string | Array<unknown>;
+    "model"?: string | null;
+  };
   "CreatedAPIKey": {
     "created_at"?: string;
     "expires_at"?: string | null;
@@ -462,6 +474,7 @@ export interface Schemas {
     "last_used_at"?: string | null;
     "queues"?: Array<string>;
     "scopes": Array<string>;
+    "team"?: string | null;
     "title": string;
   };
   "DeadLetter": {
@@ -487,6 +500,7 @@ export interface Schemas {
     "tasks": number;
   };
   "Decision": {
+    "budget_usd"?: number;
     "reason"?: string;
     "request"?: string;
     "step"?: string;
@@ -1084,6 +1098,7 @@ export interface Schemas {
     "lifetime_seconds"?: number;
     "queues"?: Array<string>;
     "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:delete" | "task:approve" | "agent:read" | "agent:admin" | "queue:work" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
+    "team"?: string;
     "title": string;
   };
   "NewAgent": {
@@ -1177,6 +1192,7 @@ export interface Schemas {
     "depends_on"?: Array<string>;
     "description"?: string;
     "max_attempts"?: number;
+    "on_budget"?: "fail" | "approval";
     "parameters"?: Record<string, unknown>;
     "plan"?: {
       "steps": Array<{
@@ -1305,6 +1321,7 @@ export interface Schemas {
   };
   "Progress": {
     "attempt": number;
+    "budget_usd": number | null;
     "concurrency_key": string | null;
     "concurrency_limit": number | null;
     "current_step": string | null;
@@ -1332,6 +1349,7 @@ export interface Schemas {
       "state": "closed" | "open" | "half_open";
     };
     "configured": boolean;
+    "cost_note"?: string;
     "cost_usd"?: number;
     "deprecated"?: boolean;
     "deprecated_after"?: string | null;
@@ -1363,13 +1381,20 @@ export interface Schemas {
       "dialect": string;
       "model": string;
       "model_name": string;
+      "priced": boolean;
       "prices": {
         "input_usd_per_million_tokens"?: number;
         "output_usd_per_million_tokens"?: number;
       };
       "weight": number | null;
     }>;
+    "paused_models"?: Array<{
+      "key": string | null;
+      "limited_until": string;
+      "model": string;
+    }>;
     "platform"?: string | null;
+    "priced"?: boolean;
     "prices"?: {
       "input_usd_per_million_tokens"?: number;
       "output_usd_per_million_tokens"?: number;
@@ -1484,6 +1509,7 @@ export interface Schemas {
       "high": number;
       "low": number;
     };
+    "cost_note": string;
     "cost_usd": {
       "expected": number;
       "high": number;
@@ -1517,6 +1543,7 @@ export interface Schemas {
     "stream"?: boolean | null;
   };
   "Resumption": {
+    "budget_usd"?: number;
     "from"?: string;
     "step"?: string;
     "version"?: string;
@@ -1571,6 +1598,7 @@ export interface Schemas {
     "total": number;
   };
   "RunFigures": {
+    "cost_note": string;
     "cost_usd": number;
     "count": number;
     "duration_seconds": {
@@ -1699,6 +1727,7 @@ export interface Schemas {
     "agent": string;
     "approval": {
       "asked_at": string | null;
+      "budget_usd": number | null;
       "decided_at": string | null;
       "decided_by": string | null;
       "parameters": Record<string, unknown> | null;
@@ -2014,6 +2043,28 @@ export interface Schemas {
     "teams": Array<Schemas["Team"]>;
     "total": number;
   };
+  "TextCompletion": {
+    "choices"?: Array<{
+      "finish_reason": string;
+      "index": number;
+      "text": string;
+    }>;
+    "created"?: number;
+    "id"?: string;
+    "model"?: string;
+    "object"?: string;
+    "usage"?: {
+      "completion_tokens"?: number;
+      "prompt_tokens"?: number;
+      "total_tokens"?: number;
+    };
+  };
+  "TextCompletionRequest": {
+    "max_tokens"?: number | null;
+    "model"?: string | null;
+    "prompt": string | Array<string>;
+    "stream"?: boolean | null;
+  };
   "Ticket": {
     "ticket": string;
   };
@@ -2056,17 +2107,23 @@ export interface Schemas {
   };
   "UsageCall": {
     "agent": string | null;
+    "audio_input_tokens": number;
+    "audio_output_tokens": number;
     "cache_write_tokens": number;
     "cached_input_tokens": number;
     "cost_usd": number;
     "ended_at": string;
+    "estimated": boolean;
     "input_tokens": number;
     "key": string | null;
     "latency_ms": number;
     "model": string;
     "output_tokens": number;
+    "priced": boolean;
     "provider": string;
+    "provider_request_id": string | null;
     "reasoning_tokens": number;
+    "service_tier": string | null;
     "status": string;
     "tags": Array<string>;
     "task_id": string | null;
@@ -2081,11 +2138,15 @@ export interface Schemas {
   };
   "UsageGroup": {
     "agent"?: string | null;
+    "audio_input_tokens": number;
+    "audio_output_tokens": number;
     "cache_write_tokens": number;
     "cached_input_tokens": number;
     "calls": number;
     "cost_usd": number;
     "day"?: string | null;
+    "estimated_calls": number;
+    "estimated_cost_usd": number;
     "failed_calls": number;
     "hour"?: string | null;
     "input_tokens": number;
@@ -2098,6 +2159,7 @@ export interface Schemas {
     "status"?: string | null;
     "tag"?: string | null;
     "team"?: string | null;
+    "unpriced_calls": number;
     "user"?: string | null;
     "version"?: string | null;
   };
@@ -2106,6 +2168,7 @@ export interface Schemas {
     "key": string | null;
     "models": Array<string> | null;
     "monthly_usd": number | null;
+    "require_prices": boolean;
     "spent_this_month_usd": number;
     "spent_today_usd": number;
     "team": string | null;
@@ -2116,6 +2179,7 @@ export interface Schemas {
     "daily_usd"?: number | null;
     "models"?: Array<string> | null;
     "monthly_usd"?: number | null;
+    "require_prices"?: boolean;
     "tokens_per_minute"?: number | null;
   };
   "UsageLimitsList": {

@@ -65,7 +65,8 @@ struct ResponseCacheTests {
         slot(600).write(response)
         #expect(await slot(3).read(at: WallTime(microsecondsSince1970: 3_000_000)) == response)
         #expect(await slot(3).read(at: WallTime(microsecondsSince1970: 3_000_001)) == nil)
-        #expect([completion, completion.usage!, response.changes].map(fieldCount) == [8, 6, 4], "store new fields")
+        // Five fields of the usage only price a call. They are not stored, because a cache hit is free.
+        #expect([completion, completion.usage!, response.changes].map(fieldCount) == [8, 11, 4], "store new fields")
     }
 
     @Test("every field of a request is part of the key")
