@@ -136,3 +136,58 @@ def test_long_cache_writes_and_compactions_are_billed(post, vendor):
     vendor.respond = lambda _: (whole, [])
     exchange = post("messages", request_for("messages", "Hi", model="messages"))
     assert json.loads(exchange.headers["X-Amas-Cost-USD"]) == pytest.approx(0.008 + 0.4 + 0.02)
+
+
+@pytest.mark.parametrize("is_translated", [False, True])
+def test_nested_restricted_parameters_are_dropped(post, vendor, is_translated):
+    block = {"type": "text", "text": "Hi", "prompt_cache_breakpoint": {"mode": "explicit", "ttl": "12h"}}
+    # This provider takes no images, so one forces a translation.
+    images = [{"type": "image_url", "image_url": {"url": "https://example.org/a.png"}}] * is_translated
+    body = request_for("chat", [block, *images], model="small", reasoning={"mode": "pro", "effort": "low"})
+    body["prediction"] = {"type": "content", "content": [block]}
+    body["prompt_cache_options"] = {"comparison_response_id": "resp_other"}
+    assert post("chat", body).dropped >= {"reasoning.mode", "prompt_cache_breakpoint.ttl"}
+    [sent] = vendor.requests
+    assert sent.body["reasoning"] == {"effort": "low"}
+    assert "12h" not in sent.text
+    assert "resp_other" not in sent.text
+
+
+def test_a_configuration_update_is_restricted_like_the_request(post, vendor):
+    function = {"definition": {"type": "function", "name": "f", "parameters": {"reasoning": {"mode": "any"}}}}
+    update = {"type": "configuration_update", "tools": {"add": [{"definition": {"type": "web_search"}}, function]}}
+    body = request_for("responses", "Hi", model="responses")
+    body["input"].append(update | {"reasoning": {"mode": "pro"}})
+    assert post("responses", body).dropped == {"tools.web_search", "reasoning.mode"}
+    assert vendor.requests[0].body["input"][1] == update | {"tools": {"add": [function]}, "reasoning": {}}
+
+
+@pytest.mark.parametrize("kind", ["image_generation_call", "file_search_call", "compaction"])
+def test_an_item_with_only_an_id_is_refused(post, vendor, kind):
+    body = request_for("responses", "Hi", model="responses")
+    body["input"].append({"type": kind, "id": "stored_1", "status": "completed", "result": None})
+    assert "item_reference" in post("responses", body).json()["detail"]
+    assert not vendor.requests
+
+
+@pytest.mark.parametrize(
+    ("dialect", "provider", "tool", "choice"),
+    [
+        ("messages", "messages", SEARCH, {"type": "tool", "name": "web_search"}),
+        ("messages", "chat", SEARCH, {"type": "tool", "name": "web_search"}),
+        ("responses", "responses", {"type": "web_search"}, {"type": "web_search"}),
+    ],
+)
+def test_the_choice_of_a_dropped_tool_is_dropped(post, vendor, dialect, provider, tool, choice):
+    body = request_for(dialect, "Hi", model=provider, tool_choice=choice)
+    body["tools"].append(tool)
+    assert "tool_choice" in post(dialect, body).dropped
+    assert "web_search" not in vendor.requests[0].text
+
+
+def test_client_toolsets_and_a_cache_warm_up_are_forwarded(post, vendor):
+    tools = [{"type": f"{family}_20270101"} for family in ("browser_toolset", "computer_toolset", "wait")]
+    body = request_for("messages", "Hi", model="messages", tools=tools, max_tokens=0)
+    assert post("messages", body).status == 200
+    assert post("messages", body | {"model": "chat"}).json()["error"]["param"] == "max_tokens"
+    assert [request.body for request in vendor.requests] == [body | {"model": "served"}]

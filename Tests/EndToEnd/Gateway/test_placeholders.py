@@ -129,3 +129,31 @@ def test_json_stays_valid_and_a_number_comes_back_as_a_number(post, vendor, prov
     assert exchange.turn() == (text, [{"text": text}])
     assert json.loads(prompt_of(vendor.requests[0]))["card"].startswith("<CREDIT_CARD:")
     assert_hidden(vendor)
+
+
+@pytest.mark.parametrize(("client", "provider"), list(itertools.product(PATHS, PATHS)))
+def test_a_tool_keeps_a_name_that_contains_a_password(post, vendor, client, provider):
+    name = f"{PASSWORD}_query"
+    call = {"name": name, "arguments": "{}"}
+    turn, choice = {
+        "chat": ({"role": "assistant", "tool_calls": [{"id": "c", "function": call}]}, {"function": {"name": name}}),
+        "responses": ({"type": "function_call", "call_id": "c", **call}, {"type": "function", "name": name}),
+        "messages": (
+            {"role": "assistant", "content": [{"type": "tool_use", "id": "c", "name": name, "input": {}}]},
+            {"type": "tool", "name": name},
+        ),
+    }[client]
+    body = json.loads(json.dumps(request_for(client, FILE, model=provider, tool_choice=choice)).replace("write", name))
+    body["input" if client == "responses" else "messages"].append(turn)
+    assert post(client, body).status == 200
+    assert vendor.requests[0].text.count(name) == vendor.requests[0].text.count(PASSWORD) == 3
+
+
+@pytest.mark.parametrize("provider", PATHS)
+def test_no_member_hides_a_password(post, vendor, provider):
+    url = f"https://app:{PASSWORD}@example.org/a.png"
+    block = {"type": "text", "text": "Hi"} | dict.fromkeys(["callback_url", "id", "call_id", "tool_name"], url)
+    body = request_for("chat", [block, {"type": "image_url", "image_url": {"url": url}}], model=provider)
+    body["messages"][0]["name"] = PASSWORD
+    assert post("chat", body).status == 200
+    assert_hidden(vendor)

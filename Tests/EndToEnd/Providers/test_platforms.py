@@ -92,13 +92,15 @@ def signing(gateway, token):
 @pytest.mark.parametrize("platform", ["bedrock", "bedrock_mantle"])
 def test_signatures_equal_botocore_s(gateway, vendor, provider, platform, token):
     models = ["claude-v1:0", PROFILE, {"model": "gpt", "dialect": "openai"}]
-    gateway.configure(provider("", dialect="anthropic", platform=platform, models=models, **signing(gateway, token)))
+    guardrail = {"X-Amzn-Bedrock-GuardrailIdentifier": "two  spaces", "X-Amzn-Bedrock-GuardrailVersion": 1}
+    fields = {"platform": platform, "models": models, "headers": guardrail, **signing(gateway, token)}
+    gateway.configure(provider("", dialect="anthropic", **fields))
     credentials = Credentials(AWS["AccessKeyId"], AWS["SecretAccessKey"], token)
     signer = SigV4Auth(credentials, platform.replace("_", "-"), "eu-west-1")
     for model in ("claude-v1:0", PROFILE, "gpt"):
         assert gateway.chat(model, TEXT).status_code == 200
         call = vendor.calls[-1]
-        headers = {name: value for name, value in call.headers.items() if re.match("host|x-amz-", name.lower())}
+        headers = {name: value for name, value in call.headers.items() if re.match("host|x-amz", name.lower())}
         request = AWSRequest("POST", vendor.url + call.path, headers, call.raw)
         request.context["timestamp"] = call.headers["x-amz-date"]
         signature = signer.signature(signer.string_to_sign(request, signer.canonical_request(request)), request)
@@ -107,6 +109,7 @@ def test_signatures_equal_botocore_s(gateway, vendor, provider, platform, token)
         assert call.headers["Authorization"] == f"AWS4-HMAC-SHA256 {fields}"
         assert call.headers["x-amz-content-sha256"] == signer.payload(request)
         assert call.headers["x-amz-security-token"] == token
+        assert call.headers["X-Amzn-Bedrock-GuardrailVersion"] == "1"
 
 
 def test_a_quoted_session_token_is_masked(gateway, vendor, provider):
@@ -132,3 +135,14 @@ def test_errors_in_a_bedrock_stream(gateway, vendor, provider):
     assert "providers_failed" in stream(bedrock["id"], aws_chunks(EVENTS[:4])[:-9]).text
     throttled = aws_frame("exception", "throttlingException", {"message": "Too many tokens, try again in 300s"})
     assert stream(bedrock["id"], throttled).status_code == 429
+
+
+def test_an_arn_is_listed_without_its_account(gateway, vendor, provider):
+    models = [PROFILE, {"model": f"{PROFILE}0", "model_name": "named"}]
+    settings = provider("", dialect="anthropic", platform="bedrock", models=models)
+    gateway.configure(settings)
+    listed = gateway.http.get(f"{gateway.cluster.url}/v1/models").json()["data"]
+    names = [model["id"] for model in listed if model["owned_by"] == settings["id"]]
+    assert names == [f"{settings['id']}/{name}" for name in ("inference-profile/us.anthropic.claude-v1:0", "named")]
+    assert [gateway.chat(name).status_code for name in names] == [200, 200]
+    assert "123456789012" not in gateway.chat("unknown").text

@@ -64,6 +64,13 @@ class Call(BaseHTTPRequestHandler):
             self.reply(200, {"choices": [choice], "usage": {"prompt_tokens": 1000, "completion_tokens": 100}})
         elif "/embeddings" in self.path:
             self.reply(200, {"data": [{"index": 0, "embedding": [0.5]}], "usage": {"prompt_tokens": 1000}})
+        elif self.path.endswith("/responses"):
+            item = {"type": "message", "role": "assistant", "content": [{"type": "output_text", "text": TEXT}]}
+            self.reply(200, {"status": "completed", "output": [item], "usage": USAGE})
+        elif self.path.endswith("/api/chat"):
+            self.reply(200, {"message": {"content": TEXT}, "done": True, "done_reason": "stop"})
+        elif self.path.endswith("/chat"):
+            self.reply(200, {"message": {"content": [{"type": "text", "text": TEXT}]}, "finish_reason": "COMPLETE"})
         elif self.path.endswith(":generateContent"):
             self.reply(200, {"candidates": [{"content": {"parts": [{"text": TEXT}]}, "finishReason": "STOP"}]})
         elif self.path.endswith("/invoke-with-response-stream"):

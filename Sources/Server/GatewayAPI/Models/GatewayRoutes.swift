@@ -31,7 +31,7 @@ package struct GatewayRoutes: RouteGroup, RequestHandler {
             .init("X-Amas-Budget-USD", "Skip providers whose estimated cost exceeds this amount.", Schemas.dollars),
             .init(
                 "X-Amas-Timeout",
-                "Total timeout in seconds for all attempts. Default: \(Schemas.limits.modelDefaultSeconds).",
+                "Total timeout in seconds for all attempts. Default: the setting `router.timeout_seconds`.",
                 Schemas.whole(1...Int(Schemas.limits.modelSeconds))),
             .init(
                 "X-Amas-Checkpoint",

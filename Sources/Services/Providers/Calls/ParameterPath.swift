@@ -8,7 +8,7 @@ struct ParameterPath: Sendable, Hashable {
         ("Unsupported parameter: '", "'"), ("Unknown parameter: '", "'"), ("Unsupported value: '", "'"),
         ("Unrecognized request argument supplied: ", ""), ("Unrecognized request arguments supplied: ", ","),
         ("Malformed input request: #: extraneous key [", "]"), ("`", "` is deprecated"),
-        ("", ": Extra inputs are not permitted"),
+        ("", ": Extra inputs are not permitted"), ("", ": Input should be '"),
     ]
 
     private let segments: [String]
