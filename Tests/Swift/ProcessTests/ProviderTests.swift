@@ -13,7 +13,8 @@ extension ProcessTests {
                 #"{"kind":"status","status":500}"#, #"{"kind":"status","status":429,"retry_after":"30"}"#,
                 #"{"kind":"status","status":429,"body":"quota"}"#, #"{"kind":"status","status":401}"#,
                 #"{"kind":"status","status":402}"#, #"{"kind":"status","status":503,"share":0.7}"#, #"{"kind":"hang"}"#,
-                #"{"kind":"reset"}"#, #"{"kind":"malformed"}"#, #"{"kind":"content_type"}"#, #"{"kind":"empty"}"#,
+                #"{"kind":"reset"}"#, #"{"kind":"malformed"}"#, #"{"kind":"content_type"}"#,
+                #"{"kind":"status","status":424}"#,
                 #"{"kind":"in_band"}"#, #"{"kind":"cut"}"#, #"{"kind":"status","status":404}"#,
             ]
             for (provider, fault) in zip(StandIn.providers, faults) {
@@ -23,8 +24,7 @@ extension ProcessTests {
                 let chat = ChatLoad(cluster)
                 await chat.run(5_000, atOnce: 24)
                 #expect(chat.answered == 5_000, "\(chat.failures.prefix(5))")
-                // An empty answer may be a right one: it keeps nobody from asking again.
-                for (provider, fault) in zip(StandIn.providers, faults) where !fault.contains("empty") {
+                for provider in StandIn.providers.prefix(faults.count) {
                     let calls = try await providers.counts(provider).calls
                     #expect(calls >= 1 && calls < 500, "\(provider) was called \(calls) times")
                 }
