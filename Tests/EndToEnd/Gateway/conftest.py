@@ -20,6 +20,7 @@ PROVIDERS = {
     "small": {"dialect": "openai", "max_output_tokens": 500, "images": False},
     "trusted": {"dialect": "anthropic", "allow_parameters": ["speed", "tools.web_search", "file_id"]},
     "storing": {"dialect": "openai_responses", "allow_parameters": ["store", "previous_response_id"]},
+    "cloud": {"dialect": "anthropic", "platform": "bedrock_mantle", "model_name": "claude-opus-5-6-cloud"},
 }
 # The coding agents choose their tools and prompts by the model's name.
 ALIASES = [f"{model}-{name}={name}" for model in ("claude-opus-5-6", "gpt-5.6-luna") for name in PATHS]

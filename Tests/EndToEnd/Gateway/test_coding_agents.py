@@ -120,21 +120,35 @@ class Model:
         return turn
 
 
-def work(agent, vendor, home, url, key, provider, tag):
+class CloudModel(Model):
+    """Knows few beta flags, and like Bedrock does not say which ones it rejects."""
+
+    def __call__(self, request):
+        flags = filter(None, request.headers.get("anthropic-beta", "").split(","))
+        if not all(flag.startswith(("claude-code", "effort", "interleaved-thinking", "tool-search")) for flag in flags):
+            raise Rejection("invalid beta flag")
+        if "context_management" in request.body:
+            raise Rejection("context_management: Extra inputs are not permitted")
+        if any("output_config" in message for message in request.body["messages"]):
+            raise Rejection("messages.1.output_config: Extra inputs are not permitted")
+        return Turn("ok") if "Say ok." in request.text else super().__call__(request)
+
+
+def work(agent, vendor, home, url, key, provider, tag, model_type=Model):
     """Runs the agent, checks its work, and returns the vendor's bill."""
     shutil.rmtree(home, ignore_errors=True)
     project = home / "project"
     project.mkdir(parents=True)
     (project / "settings.py").write_text(SETTINGS)
     vendor.reset()
-    vendor.respond = model = Model(agent, project / "settings.py")
+    vendor.respond = model = model_type(agent, project / "settings.py")
     command, environment = agent.command(home, url, key, f"{agent.model}-{provider}", tag)
     environment |= {"HOME": str(home), "PATH": "/usr/bin:/bin"}
     output = execute(*command, cwd=project, env=environment, stdin=subprocess.DEVNULL, timeout=300)
     assert "The pool size is doubled." in output
     assert (project / "settings.py").read_text() == SETTINGS.replace("21", "42")
     assert (project / "output.txt").read_text() == "42\n" * CHECKS
-    assert not vendor.rejections
+    assert bool(vendor.rejections) == (model_type is CloudModel)
     return model.account.dollars
 
 
@@ -155,3 +169,16 @@ def test_an_agent_works_at_the_direct_cost(cluster, vendor, tmp_path, agent, pro
         return [group for group in groups if group["tag"] == tag and group["calls"] == len(vendor.requests)]
 
     assert eventually(booked, "the ledger")[0]["cost_usd"] == pytest.approx(through, abs=1e-4)
+
+
+@pytest.mark.skipif(not IS_ISOLATED, reason="the coding agents need a network namespace with loopback only")
+def test_claude_code_keeps_its_thinking_and_its_cache_on_a_cloud(cluster, vendor, tmp_path):
+    direct = work(ClaudeCode(), vendor, tmp_path / "home", vendor.url, "made-up", "cloud", "cloud")
+    wanted = vendor.requests[-1].body
+    url = cluster.node_url("node1")
+    through = work(ClaudeCode(), vendor, tmp_path / "home", url, cluster.key, "cloud", "cloud", CloudModel)
+    assert through == pytest.approx(direct, rel=0.02)
+    sent = [request.body for request in vendor.requests if "Say ok." not in request.text]
+    assert all(body[name] == wanted[name] for body in sent for name in ("thinking", "output_config"))
+    # Only the first turn is repeated: once for the flags, and once for each parameter.
+    assert len(sent) == len(vendor.respond.account.usages) + 3

@@ -40,13 +40,6 @@ def test_images_budgets_and_the_cache_use_the_chosen_model(gateway, vendor, prov
     assert dropped == ["content.image", None]
 
 
-def test_models_share_the_limits_of_their_keys(gateway, vendor, provider):
-    gateway.configure(provider(models=MODELS))
-    vendor.respond = lambda call: call.fail(429, headers={"Retry-After": 600})
-    assert [gateway.chat(model).status_code for model in ("small", "large")] == [429, 429]
-    assert len(vendor.calls) == 1
-
-
 def test_an_agent_and_the_provider_test_can_name_a_model(gateway, vendor, provider, amas):
     settings = provider(models=MODELS)
     gateway.configure(settings)

@@ -98,6 +98,23 @@ def test_rejected_members_are_removed_alone_and_remembered(gateway, vendor, prov
         assert (len(vendor.calls), vendor.calls[-1].body) == (calls, CLAUDE | {"tools": tools, "model": "m"})
 
 
+@pytest.mark.parametrize(
+    ("error", "role"),
+    [("messages.2.output_config: Extra inputs are not permitted", "system"), ('Unexpected role "system".', "user")],
+)
+def test_rejected_system_turns_keep_their_text_and_effort(gateway, vendor, provider, error, role):
+    gateway.configure(provider(dialect="anthropic"), provider(model="other"))
+    vendor.respond = lambda call: call.fail(400, error) if len(call.body["messages"]) == 3 else call.succeed()
+    low = {"output_config": {"effort": "low"}}
+    body = CLAUDE | {"messages": [*HELLO, {"role": "system", "content": "Hurry."}, {"role": "system", **low}]}
+    assert [gateway.post("/v1/messages", body | {"model": name}).status_code for name in ("m", "m", "other")] == [
+        200
+    ] * 3
+    _, first, second, translated = (call.body for call in vendor.calls)
+    assert first == second == CLAUDE | low | {"model": "m", "messages": [*HELLO, {"role": role, "content": "Hurry."}]}
+    assert translated["reasoning_effort"] == "low"
+
+
 def reasoning_model(call):
     errors = {
         "max_tokens": "Unsupported parameter: 'max_tokens' is not supported. Use 'max_completion_tokens' instead.",

@@ -18,6 +18,9 @@ struct MessagesFormat: ClientFormat {
 
     init(_ members: [JSONMember]) throws(Problem) {
         for member in members where !member.value.isNull { try take(member.name, member.value) }
+        // A system message can change the effort from its turn on.
+        let messages = members.first { $0.name == "messages" }?.value.arrayElements ?? []
+        if let effort = messages.compactMap({ $0["output_config"]?.given("effort") }).last { takeEffort(effort) }
         if members.contains(where: { Self.hasCacheControl($0.value) }) { request.dropped.append("cache_control") }
         if case .function(let name) = request.chat.toolChoice, droppedTools.contains(name) {
             request.chat.toolChoice = .automatic
@@ -112,6 +115,7 @@ struct MessagesFormat: ClientFormat {
             throw .badRequest("\(field).role", "must be user or assistant")
         }
         let field = "\(field).content"
+        if role == .system, value["content"] == nil, value["output_config"] != nil { return }
         guard let content = value["content"] else { throw .badRequest(field, "is required") }
         if let text = content.stringValue { return request.chat.messages.append(ChatMessage(role, text)) }
         var (parts, calls, reasoning) = ([ContentPart](), [ToolCall](), "")

@@ -11,6 +11,8 @@ enum RequestRepair: Sendable, Hashable {
     case useThinkingBudget
     case useCommonEffort
     case removeEffort
+    case hoistEffort
+    case demoteSystemTurns
 
     /// Without one of these, the response would not be the one that was requested.
     private static let indispensable: Set<String> = [
@@ -33,6 +35,11 @@ enum RequestRepair: Sendable, Hashable {
                 repairs.append(.renameOutputLimit(.maxTokens))
             }
         }
+        if sent.request.original?.dialect == .anthropicMessages, mentions("role"),
+            mentions("system", "'user' or 'assistant'")
+        {
+            repairs.append(.demoteSystemTurns)
+        }
         if let path, let repair = Self.repair(of: path, in: sent.request) { repairs.append(repair) }
         if sent.isTranslated, let effort = sent.request.effort,
             mentions("effort", "think", "reasoning", "'\(effort.rawValue)'")
@@ -51,7 +58,9 @@ enum RequestRepair: Sendable, Hashable {
         if text.contains("unsupported value") {
             return ["temperature", "top_p", "effort"].contains { text.contains($0) }
         }
-        return ["support", "not permitted", "unknown", "unrecognized", "deprecated", "expected tags"].contains {
+        return [
+            "support", "not permitted", "unknown", "unrecognized", "deprecated", "expected tags", "unexpected role",
+        ].contains {
             text.contains($0)
         }
     }
@@ -59,6 +68,7 @@ enum RequestRepair: Sendable, Hashable {
     private static func repair(of path: ParameterPath, in request: ChatRequest) -> RequestRepair? {
         let name = path.text
         if name == "stop" || name == "stop_sequences" { return .emulateStop }
+        if name.hasPrefix("messages."), path.lastName == "output_config" { return .hoistEffort }
         if request.format != .text, ["output_config", "output_config.format", "output_format"].contains(name) {
             return .emulateSchema
         }
@@ -72,7 +82,7 @@ enum RequestRepair: Sendable, Hashable {
         case .emulateStop: quirks.takesStop = false
         case .emulateSchema: quirks.takesJSONSchema = false
         case .useThinkingBudget: quirks.needsThinkingBudget = true
-        case .remove, .emulateEndpoint, .useCommonEffort, .removeEffort: break
+        case .remove, .emulateEndpoint, .useCommonEffort, .removeEffort, .hoistEffort, .demoteSystemTurns: break
         }
     }
 
@@ -90,6 +100,8 @@ enum RequestRepair: Sendable, Hashable {
             guard request.original == nil, let effort = request.effort else { return nil }
             request.effort = self == .useCommonEffort ? effort.common : nil
             return request.effort == effort ? nil : "reasoning_effort"
+        case .hoistEffort: return request.original?.hoistEffort() == true ? "messages.output_config" : nil
+        case .demoteSystemTurns: return request.original?.demoteSystemTurns() == true ? "messages.role" : nil
         case .renameOutputLimit, .emulateStop, .emulateSchema, .emulateEndpoint, .useThinkingBudget: return nil
         }
     }
