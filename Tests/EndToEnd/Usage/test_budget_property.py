@@ -7,6 +7,7 @@ import json
 import os
 import random
 import re
+import string
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -18,7 +19,7 @@ from harness import NODES, eventually, free_port_range, running_cluster, unique
 
 SEEDS = range(12 if os.environ["TEST_ALL"] == "yes" else 2)
 # The last test spends what the others leave of this.
-CLUSTER_BUDGET = 12 * len(SEEDS)
+CLUSTER_BUDGET = 8 * len(SEEDS)
 CALLS_AT_ONCE = 48
 MOST_WAVES = 100
 
@@ -44,6 +45,11 @@ def cluster():
             running.vendor = vendor
             yield running
         vendor.shutdown()
+
+
+def new_seed(draw):
+    """Letters, because a long number in a prompt may be redacted as a card number."""
+    return "".join(draw.choices(string.ascii_lowercase, k=10))
 
 
 def send(caller, node, burst, seed):
@@ -79,7 +85,7 @@ def burst_until_refused(callers, draw, refusal):
     with ThreadPoolExecutor(CALLS_AT_ONCE) as pool:
         for _ in range(MOST_WAVES):
             calls = [
-                pool.submit(send, draw.choice(callers), draw.choice(nodes), burst, draw.getrandbits(48))
+                pool.submit(send, draw.choice(callers), draw.choice(nodes), burst, new_seed(draw))
                 for _ in range(CALLS_AT_ONCE)
             ]
             refusals = [call.result() for call in calls if call.result()]

@@ -79,6 +79,13 @@ def test_a_changed_limit_applies_to_waiting_calls(cluster, key, limit, status):
         assert waiting.result().status == status
 
 
+def test_parallel_calls_without_an_output_limit_are_all_served(key):
+    key.limit(daily_usd=20 * COST)
+    with ThreadPoolExecutor(12) as pool:
+        replies = pool.map(lambda node: key.chat(node=node, max_tokens=None), [*NODES] * 4)
+    assert [reply.status for reply in replies] == [200] * 12
+
+
 def test_a_team_s_budget_is_shared_and_holds_without_naming_the_team(cluster, alice):
     other_team = unique("a")
     colleague = Caller(cluster, alice.team, other_team)

@@ -50,6 +50,33 @@ def test_a_node_without_a_quorum_spends_its_share_of_a_budget_and_no_more(cluste
     assert key.chat().status == 200
 
 
+def test_a_dead_node_s_enlarged_share_is_kept_until_it_is_back(cluster, key):
+    providers = cluster.providers
+    providers.released.clear()
+    key.limit(daily_usd=8 * COST)
+    dead, other = sorted(set(NODES) - {cluster.leader()})
+    with ThreadPoolExecutor() as pool:
+        try:
+            for _ in range(2):
+                providers.held.clear()
+                pool.submit(key.chat, text="hold", node=dead, max_tokens=3000)
+                assert providers.held.wait(60)
+            catch_up(cluster)
+            cluster.stop(dead, signal.SIGKILL)
+        finally:
+            providers.released.set()
+    served = 0
+    try:
+        while (reply := key.chat(node=other, headers={"X-Amas-Timeout": "3"} if served else {})).status == 200:
+            served += 1
+        assert 1 <= served <= 5 and "reserved" in reply.text
+    finally:
+        cluster.up()
+    while (reply := key.chat(node=other)).status == 200:
+        served += 1
+    assert served == 8 and "insufficient_quota" in reply.text
+
+
 @pytest.mark.parametrize("final_signal", [None, signal.SIGKILL, signal.SIGTERM])
 def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, alice, final_signal):
     name = unique("agent")
