@@ -61,7 +61,14 @@ export function LimitEditor({ limits }: { limits?: Limits }): ReactElement {
       )}
       {AMOUNTS.map(({ name, label, min, step }) => (
         <Field key={name} label={label}>
-          <input name={name} type="number" min={min} step={step} placeholder="No limit" defaultValue={limits?.[name] ?? ""} />
+          <input
+            name={name}
+            type="number"
+            min={min}
+            step={step}
+            placeholder="No limit"
+            defaultValue={limits?.[name] ?? ""}
+          />
         </Field>
       ))}
       <Field label="Allowed models" hint="Separated by commas. A final * matches any rest.">
