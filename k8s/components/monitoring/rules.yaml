@@ -568,6 +568,14 @@ spec:
         summary: PostgreSQL lost {{ $labels.kind }} that no node could write again.
         runbook: observability/runbooks.md#amaspostgreslostwrites
         dashboard: /d/amas-data
+    - alert: AmasBudgetNearlySpent
+      expr: max by (job, holder, period) (amas_budget_used_ratio) >= 0.8
+      labels:
+        severity: ticket
+      annotations:
+        summary: '{{ $labels.holder }} has spent at least 80 % of its {{ $labels.period }} budget.'
+        runbook: observability/runbooks.md#amasbudgetnearlyspent
+        dashboard: /d/amas-tasks
     - alert: AmasUsageDropped
       expr: sum by (job, instance) (increase(amas_usage_dropped_total[1h])) > 0
       labels:
