@@ -55,7 +55,7 @@ def await_request(alice, task):
 
 
 def children_of(alice, task):
-    return [child["task_id"] for child in alice.api("GET", f"/tasks/{task}/children?consistency=strong")["children"]]
+    return [child["task_id"] for child in alice.api("GET", f"/tasks/{task}/children")["children"]]
 
 
 @pytest.mark.parametrize("is_evicted", [False, True])
