@@ -51,7 +51,7 @@ struct CallPlan: Sendable {
         /// Calls for one request, hedges included.
         var calls = 64
         /// The delay before a denied takeover is considered again.
-        var takeoverDelay: Duration = .seconds(1)
+        var takeoverDelay: Duration = .milliseconds(250)
     }
 
     private let candidates: [Candidate]

@@ -69,15 +69,20 @@ extension ProviderRouter {
 
     private func probeRateLimit(of asked: AskedProvider, until end: ContinuousClock.Instant) async -> KeyProbes.Verdict
     {
-        let provider = asked.provider
-        let pass = asked.pass
-        let subject = KeyProbes.Subject(deployment: provider.deploymentID, key: pass.pauseID, topic: .rateLimit)
+        let subject = KeyProbes.Subject(
+            deployment: asked.provider.deploymentID, key: asked.pass.pauseID, topic: .rateLimit)
         return await keyProbes.verdict(on: subject, until: min(end, .now + ModelPause.confirmationTime)) {
-            if pass.kind == .embeddings {
-                return KeyProbes.Verdict(await self.sendEmbeddingProbe(to: provider, key: pass.key))
-            }
-            return KeyProbes.Verdict(await self.sendProbe(self.probeRequest, to: provider, key: pass.key))
+            KeyProbes.Verdict(await self.sendProbe(like: asked))
         }
+    }
+
+    /// Whether the model of a running call responds to a probe in time. A refusal is a response.
+    func respondsToProbe(_ asked: AskedProvider, until end: ContinuousClock.Instant) async -> Bool {
+        let subject = KeyProbes.Subject(deployment: asked.provider.deploymentID, key: asked.pass.pauseID, topic: .hang)
+        let verdict = await keyProbes.verdict(on: subject, until: end) {
+            await self.sendProbe(like: asked)?.isFaultOfProvider == true ? .unknown : .accepted
+        }
+        return verdict == .accepted
     }
 
     /// Disables the key if the provider refuses it.
@@ -119,8 +124,14 @@ extension ProviderRouter {
         }
     }
 
-    private func sendEmbeddingProbe(to provider: ProviderConfiguration, key: ProviderKey?) async -> ProviderFailure? {
-        await bookedProbe(.embeddings, at: provider) { await ask(EmbeddingRequest(["Say ok."]), provider, key, $0) }
+    /// Probes the model and the key of a call.
+    private func sendProbe(like asked: AskedProvider) async -> ProviderFailure? {
+        guard asked.pass.kind == .embeddings else {
+            return await sendProbe(probeRequest, to: asked.provider, key: asked.pass.key)
+        }
+        return await bookedProbe(.embeddings, at: asked.provider) {
+            await ask(EmbeddingRequest(["Say ok."]), asked.provider, asked.pass.key, $0)
+        }
     }
 
     private func bookedProbe<Value>(

@@ -77,6 +77,7 @@ extension ProviderRouter {
         var log = AttemptLog()
         var blame = Blame()
         var asked: [AskedProvider] = []
+        var hangCheck: HangCheck?
         let isSmall = call.kind != .embeddings && call.estimate.input <= limits.smallPromptTokens
         let calls = RunningCalls<Answered<Value>>(
             on: isSmall ? call.options.executor : nil, unheard: { self.closeUnheard($0, for: call) })
@@ -86,7 +87,12 @@ extension ProviderRouter {
             case .call(let position, let isHedge):
                 let id = candidates[position].id
                 let isAlone = asked.isEmpty
-                guard isAlone || state.withLock({ isHedge ? $0.hedges.isLeft : $0.hedges.allowsTakeover }) else {
+                if hangCheck?.pass != asked.last?.pass { hangCheck = nil }
+                let needsAllowance = !isAlone && hangCheck?.isConfirmed != true
+                if needsAllowance, !state.withLock({ isHedge ? $0.hedges.isLeft : $0.hedges.allowsTakeover }) {
+                    if !isHedge, hangCheck == nil, settings.hedgePercent > 0 {
+                        hangCheck = asked.last.map { HangCheck($0, router: self, until: call.end) }
+                    }
                     plan.staysAlone(position)
                     continue
                 }
@@ -122,7 +128,7 @@ extension ProviderRouter {
                 let hasFullTime = call.kind != .stream || plan.isLastResort(position)
                 switch admit(id, call, hasFullTime: hasFullTime) {
                 case .admitted(let provider, let pass, let deadlines):
-                    if !isAlone {
+                    if needsAllowance {
                         state.withLock { $0.hedges.spend() }
                         hooks.observe(.hedge)
                     }

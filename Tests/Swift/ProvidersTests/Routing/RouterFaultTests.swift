@@ -188,6 +188,22 @@ struct RouterFaultTests {
         }
     }
 
+    @Test("a cluster that requires prices calls no model without one")
+    func requiredPrices() async throws {
+        let server = try answering()
+        defer { server.stop() }
+        var limits = RouterSettings()
+        limits.requiresPrices = true
+        let providers = [settings("unpriced", at: server), settings("free", at: server, change: price(0, 0))]
+        try await withRouter(providers, limits) { router in
+            var options = options
+            #expect(try await router.complete(question, options).provider == ProviderID("free"))
+            options.providers = [ProviderID("unpriced")]
+            let reason = "the model is not allowed: router.require_prices allows only models with a configured price"
+            await #expect(throws: RoutingError.quota(.model(reason))) { try await router.complete(question, options) }
+        }
+    }
+
     @Test("time spent waiting for an open breaker is in the attempts")
     func waiting() {
         var log = AttemptLog()

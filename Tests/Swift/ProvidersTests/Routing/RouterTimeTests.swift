@@ -65,9 +65,12 @@ struct RouterTimeTests {
         let gate = Gate()
         let received = Journal<Int>()
         let servers = try (0..<2).map { number in
-            try LoopbackServer { connection, _ in
-                received.add(number)
-                gate.wait()
+            try LoopbackServer { connection, request in
+                let isProbe = request.text.contains("Say ok.")
+                if !isProbe {
+                    received.add(number)
+                    gate.wait()
+                }
                 try connection.respond(200, openAIAnswer)
                 return .keep
             }
@@ -81,10 +84,27 @@ struct RouterTimeTests {
         try await withRouter([settings("a", at: servers[0]), settings("b", at: servers[1])], limits) { router in
             let calls = (0..<3).map { _ in Task { try await router.complete(question, options) } }
             while received.events.count < 3 + expected { try await Task.sleep(for: .milliseconds(5)) }
-            try await Task.sleep(for: .milliseconds(300))
+            try await Task.sleep(for: .seconds(1))
             gate.open()
             for call in calls { _ = try await call.value }
             #expect(received.events.count == 3 + expected)
+        }
+    }
+
+    @Test("all calls leave a provider that hangs, also beyond the allowance for hedges")
+    func hangingProvider() async throws {
+        let first = try LoopbackServer { connection, _ in
+            _ = connection.waitForClose(seconds: 60)
+            return .close
+        }
+        let second = try answering()
+        defer { for server in [first, second] { server.stop() } }
+        var hurried = RoutingOptions(account: account, budget: .seconds(10))
+        hurried.retryTime = .milliseconds(50)
+        let options = hurried
+        try await withRouter([settings("a", at: first), settings("b", at: second)]) { router in
+            let calls = (0..<10).map { _ in Task { try await router.complete(question, options) } }
+            for call in calls { #expect(try await call.value.provider == ProviderID("b")) }
         }
     }
 

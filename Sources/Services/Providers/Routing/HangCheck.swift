@@ -1,0 +1,24 @@
+import Synchronization
+
+/// Finds out with a probe whether a late call's provider hangs, or only needs long for this request.
+///
+/// A second call beside a slow one is a hedge, which needs an allowance. Beside a hanging one it is a failover.
+final class HangCheck: Sendable {
+    /// A healthy model responds to a probe sooner.
+    private static let longestProbe = Duration.seconds(10)
+
+    let pass: ProviderGate.Pass
+    private let hangs = Atomic(false)
+
+    /// Starts the probe, and leaves the next provider most of the time until `end`.
+    init(_ asked: AskedProvider, router: ProviderRouter, until end: ContinuousClock.Instant) {
+        pass = asked.pass
+        let deadline = ContinuousClock.now + min(Self.longestProbe, (end - .now) / 4)
+        Task {
+            let responds = await router.respondsToProbe(asked, until: deadline)
+            hangs.store(!responds, ordering: .relaxed)
+        }
+    }
+
+    var isConfirmed: Bool { hangs.load(ordering: .relaxed) }
+}
