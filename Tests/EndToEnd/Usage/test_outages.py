@@ -47,3 +47,4 @@ def test_usage_outlives_a_node(cluster, alice):
     alice.calls()
     cluster.script("kill", "node3", "KILL")
     assert alice.send("GET", "/api/v1/usage").json["totals"]["cost_usd"] == COST
+    cluster.up()

@@ -58,14 +58,24 @@ def children_of(alice, task):
     return [child["task_id"] for child in alice.api("GET", f"/tasks/{task}/children")["children"]]
 
 
+def evict(cluster, task):
+    cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": 1})
+    eventually(lambda: cluster.api("GET", f"/tasks/{task}/progress")["budget_usd"] is None, "the eviction")
+    cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": None})
+
+
+def resume(cluster, task, **fields):
+    cluster.api("POST", f"/tasks/{task}/resume", fields)
+    catch_up(cluster)
+    return cluster.wait_for(task)
+
+
 @pytest.mark.parametrize("is_evicted", [False, True])
 def test_a_resume_with_a_higher_budget_repeats_nothing(cluster, alice, spender, is_evicted):
     task = spender.submit({"rounds": 3}, budget_usd=2 * COST)
     assert cluster.wait_for(task)["error_details"]["reason"] == "budget"
     if is_evicted:
-        cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": 1})
-        eventually(lambda: alice.api("GET", f"/tasks/{task}/progress")["budget_usd"] is None, "the eviction")
-        cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": None})
+        evict(cluster, task)
     for amount in 2 * COST, 0, -1, "3":
         assert alice.send("POST", f"/api/v1/tasks/{task}/resume", {"budget_usd": amount}).status == 422
     amas(cluster, "task", "resume", task, "--budget-usd", str(3 * COST))
@@ -114,6 +124,18 @@ def test_the_resume_of_a_child_raises_the_budget_that_it_shares(cluster, alice, 
     catch_up(cluster)
     assert cluster.wait_for(child)["status"] == "completed"
     assert alice.api("GET", f"/tasks/{task}/progress")["budget_usd"] == 5
+
+
+def test_children_share_the_budget_of_an_evicted_parent(cluster, alice, spender):
+    task = spender.submit({"children": 3}, budget_usd=0.01)
+    assert cluster.wait_for(task)["status"] == "failed"
+    first, second, third = children_of(alice, task)
+    evict(cluster, task)
+    assert resume(cluster, first, budget_usd=2 * COST)["status"] == "completed"
+    assert resume(cluster, second)["status"] == "completed"
+    assert resume(cluster, third)["error_details"]["reason"] == "budget"
+    assert resume(cluster, task)["execution_metadata"]["children_cost_usd"] == 2 * COST
+    assert alice.api("GET", f"/tasks/{task}/progress")["budget_usd"] == 2 * COST
 
 
 def test_a_built_in_agent_asks_too(cluster, alice):

@@ -6,10 +6,8 @@ public struct RemainingBudget: Sendable {
     public var left = UInt64.max
     /// The part that no running model call has reserved.
     public var unreserved = UInt64.max
-    /// The most distant of these tasks. Every cost that is booked against the budget changes it.
+    /// The most distant of these tasks in the state. Every cost that is booked against its budget changes it.
     public var owner: TaskKey
-    /// The one of these tasks that has the least left.
-    var tightest: TaskKey
 }
 
 /// Model calls that a task and its descendants make in parallel, through any nodes, share one budget (`design/state.md` 34).
@@ -62,33 +60,21 @@ extension ClusterState {
     }
 
     /// The smallest budget of the task and its ancestors; nil without any.
-    public func budget(of key: TaskKey) -> UInt64? {
-        guard let record = tables.tasks[key] else { return nil }
-        return ([key] + record.ancestors(of: key)).compactMap { task($0) }
-            .compactMap { ownBudget(of: $0.key, $0.record, $0.spec) }.min()
-    }
-
-    /// A child's copy of its parent's budget counts only once the parent has left the state, because that can change.
-    func ownBudget(of key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> UInt64? {
-        let followsParent =
-            spec.hasOwnBudgetMicroUsd && record.ancestors(of: key).prefix(1).contains { tables.tasks[$0] != nil }
-        let budget = followsParent ? spec.ownBudgetMicroUsd : spec.budgetMicroUsd
-        return budget > 0 ? budget : nil
-    }
+    public func budget(of key: TaskKey) -> UInt64? { budgetScopes(of: key).map(\.budget).min() }
 
     /// Nil if neither the task nor an ancestor has a budget.
     public func remainingBudget(of key: TaskKey) -> RemainingBudget? {
-        guard let record = tables.tasks[key], budget(of: key) != nil else { return nil }
-        var remaining = RemainingBudget(owner: key, tightest: key)
-        for task in ([key] + record.ancestors(of: key)).compactMap({ task($0) }) {
-            guard let budget = ownBudget(of: task.key, task.record, task.spec) else { continue }
-            let left = budget - min(budget, task.record.spentMicroUSD)
-            if left <= remaining.left { remaining.tightest = task.key }
-            let callers = [task.record] + indexes.waits.reserving.tasks(under: task.key).compactMap { tables.tasks[$0] }
+        let scopes = budgetScopes(of: key)
+        guard !scopes.isEmpty else { return nil }
+        var remaining = RemainingBudget(owner: key)
+        for scope in scopes {
+            let callers = ([scope.key] + indexes.waits.reserving.tasks(under: scope.key)).compactMap {
+                tables.tasks[$0]
+            }
             let reserved = callers.reduce(UInt64(0)) { $0.addingSaturated(reservedBudget(of: $1)) }
-            remaining.left = min(remaining.left, left)
-            remaining.unreserved = min(remaining.unreserved, left - min(left, reserved))
-            remaining.owner = task.key
+            remaining.left = min(remaining.left, scope.left)
+            remaining.unreserved = min(remaining.unreserved, scope.left - min(scope.left, reserved))
+            if tables.tasks[scope.key] != nil { remaining.owner = scope.key }
         }
         return remaining
     }

@@ -4,13 +4,9 @@ import SwiftProtobuf
 
 /// Lets a task continue after it has spent its budget: a resume or an approval sets a new one (`design/state.md` 34).
 extension ClusterState {
-    /// The nearest of the task and its ancestors that has a budget of its own, or the task itself without any.
-    func budgetHolder(of key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> (key: TaskKey, spent: UInt64) {
-        guard ownBudget(of: key, record, spec) == nil,
-            let holder = record.ancestors(of: key).lazy.compactMap({ task($0) })
-                .first(where: { ownBudget(of: $0.key, $0.record, $0.spec) != nil })
-        else { return (key, record.spentMicroUSD) }
-        return (holder.key, holder.record.spentMicroUSD)
+    /// The budget that a resume sets: the one with the least left, or a new one for the task itself.
+    func budgetHolder(of key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> BudgetScope {
+        budgetScopes(of: key, record, spec).tightest ?? BudgetScope(key: key, budget: 0, spent: record.spentMicroUSD)
     }
 
     /// Asks to double the budget that has the least left. The caller writes the record.
@@ -18,10 +14,9 @@ extension ClusterState {
     mutating func askForBudget(
         covering cost: UInt64, forStep step: UInt32, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec
     ) -> Bool {
-        guard let remaining = remainingBudget(of: key), remaining.left < cost, let holder = task(remaining.tightest),
-            let budget = ownBudget(of: holder.key, holder.record, holder.spec)
-        else { return false }
-        let spent = holder.record.spentMicroUSD
+        guard let holder = budgetScopes(of: key).tightest, holder.left < cost else { return false }
+        let budget = holder.budget
+        let spent = holder.spent
         var request = BudgetRequest()
         request.taskID = holder.key.id
         request.microUsd = max(budget, spent).addingSaturated(max(budget, cost))
@@ -38,26 +33,30 @@ extension ClusterState {
     }
 
     /// The budget that an approval sets. Nil if the request is not for one, or if the amount does not cover its call.
-    func budgetChange(approving approval: ApprovalRecord, with amount: UInt64, tenant: String) -> (TaskKey, UInt64)? {
-        guard approval.hasBudget, let key = TaskKey(tenant: tenant, id: approval.budget.taskID), let holder = task(key)
-        else { return nil }
-        guard amount > 0 else {
-            return (key, max(approval.budget.microUsd, ownBudget(of: key, holder.record, holder.spec) ?? 0))
-        }
-        let needed = holder.record.spentMicroUSD.addingSaturated(approval.budget.uncoveredMicroUsd)
-        return amount >= needed ? (key, amount) : nil
+    func budgetChange(approving approval: ApprovalRecord, of key: TaskKey, with amount: UInt64) -> (TaskKey, UInt64)? {
+        let scopes = budgetScopes(of: key)
+        let named = scopes.first { Bytes.equal($0.key.id, approval.budget.taskID) }
+        guard approval.hasBudget, let holder = named ?? scopes.tightest else { return nil }
+        guard amount > 0 else { return (holder.key, max(approval.budget.microUsd, holder.budget)) }
+        return amount >= holder.spent.addingSaturated(approval.budget.uncoveredMicroUsd) ? (holder.key, amount) : nil
     }
 
     /// Also approves the requests of the task and its descendants that the new budget covers.
     mutating func setBudget(of key: TaskKey, to amount: UInt64, by user: String) {
-        guard var record = tables.tasks[key] else { return }
-        var spec = spec(of: key)
-        spec.budgetMicroUsd = amount
-        spec.clearOwnBudgetMicroUsd()
-        putSpec(spec, at: key, of: &record)
-        touch(&record)
-        putTask(record, at: key)
-        approveCoveredRequests(of: key, by: user)
+        if var record = tables.tasks[key] {
+            var spec = spec(of: key)
+            spec.budgetMicroUsd = amount
+            spec.clearOwnBudgetMicroUsd()
+            putSpec(spec, at: key, of: &record)
+            touch(&record)
+            putTask(record, at: key)
+            approveCoveredRequests(of: key, by: user)
+        } else {
+            changeKeptBudget(of: key) { row in
+                row.budgetMicroUsd = amount
+                row.clearOwnBudgetMicroUsd()
+            }
+        }
         guard hasUnfinishedDescendants(key) else { return }
         var work = WorkRecord()
         work.user = user

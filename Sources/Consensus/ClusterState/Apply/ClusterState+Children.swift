@@ -72,6 +72,7 @@ extension ClusterState {
         let hasFinished = new.status.isTerminal && !old.status.isTerminal
         guard cost > 0 || new.status.isTerminal != old.status.isTerminal else { return }
         for (distance, ancestor) in new.ancestors(of: key).enumerated() {
+            if cost > 0 { changeKeptBudget(of: ancestor) { $0.spentMicroUsd = $0.spentMicroUsd.addingSaturated(cost) } }
             guard var record = tables.tasks[ancestor], cost > 0 || distance == 0 || record.status.isTerminal else {
                 continue
             }

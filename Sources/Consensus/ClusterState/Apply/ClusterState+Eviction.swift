@@ -3,6 +3,7 @@ import Raft
 /// Tasks leave the state (`design/state.md` 21): terminal, in PostgreSQL, and longer than their grace or in the way.
 extension ClusterState {
     mutating func evict(_ key: TaskKey) {
+        keepBudget(of: key)
         guard let record = removeTask(key) else { preconditionFailure("the index names tasks") }
         precondition(record.isRetained, "only what ended and is in PostgreSQL is evicted")
         count { $0.evictions += 1 }

@@ -12,7 +12,7 @@ extension ClusterState {
         guard !command.onlyDeadLetter || tables.deadLetters[key] != nil else { return .rejected(.noDeadLetter) }
         guard isBounded(command.evidence) else { return .rejected(.invalid(field: "evidence")) }
         var record: TaskRecord
-        let spec: TaskSpec
+        var spec: TaskSpec
         let isLive = tables.tasks[key] != nil
         if let live = tables.tasks[key] {
             (record, spec) = (live, self.spec(of: key))
@@ -49,6 +49,7 @@ extension ClusterState {
             return .rejected(rejection)
         }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
+        adoptKeptBudget(of: key, &record, &spec)
         if isLive { tables.specs.unpack([key]) } else { revive(key, &record, spec) }
         if command.hasResumption {
             resume(&record, at: key, by: command, isLive: isLive)

@@ -44,6 +44,8 @@ extension ClusterState {
         _ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies, under grant: Grant? = nil,
         bindings: [StepBinding] = []
     ) -> Revision {
+        // An earlier task may have had this ID.
+        removeKeptBudget(key)
         var record = TaskRecord()
         record.status = .pending
         record.held = !spec.autoExecute

@@ -90,7 +90,7 @@ extension ClusterState {
         guard command.request.isEmpty || Bytes.equal(command.request, record.approvals[place].requestID) else {
             return .rejected(.stale)
         }
-        let change = budgetChange(approving: record.approvals[place], with: command.budgetMicroUsd, tenant: key.tenant)
+        let change = budgetChange(approving: record.approvals[place], of: key, with: command.budgetMicroUsd)
         guard command.budgetMicroUsd == 0 || change != nil else { return .rejected(.invalid(field: "budget_usd")) }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
 

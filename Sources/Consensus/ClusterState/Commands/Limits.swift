@@ -227,6 +227,9 @@ public struct Limits: Sendable {
     public var childTaskTypes = 64
     public var cancelGraceSeconds: UInt32 = 3_600
 
+    /// The budgets of evicted parents. Beyond this, the one that changed longest ago is removed (since 13).
+    public var keptBudgets = 100_000
+
     // MARK: Dry replays (since 13)
 
     /// Including those whose outcome is still kept.

@@ -113,6 +113,37 @@ public nonisolated struct StoredModelResponse: Sendable {
   fileprivate var _body: Payload? = nil
 }
 
+/// The budget of an evicted parent, in micro-dollars (since 13).
+public nonisolated struct BudgetRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The first two fields are those of the task's spec.
+  public var budgetMicroUsd: UInt64 = 0
+
+  public var ownBudgetMicroUsd: UInt64 {
+    get {_ownBudgetMicroUsd ?? 0}
+    set {_ownBudgetMicroUsd = newValue}
+  }
+  /// Returns true if `ownBudgetMicroUsd` has been explicitly set.
+  public var hasOwnBudgetMicroUsd: Bool {self._ownBudgetMicroUsd != nil}
+  /// Clears the value of `ownBudgetMicroUsd`. Subsequent reads from it will return its default value.
+  public mutating func clearOwnBudgetMicroUsd() {self._ownBudgetMicroUsd = nil}
+
+  /// By the task and its descendants.
+  public var spentMicroUsd: UInt64 = 0
+
+  /// Cluster time.
+  public var changedAt: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _ownBudgetMicroUsd: UInt64? = nil
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "amas.state.v1"
@@ -249,6 +280,55 @@ nonisolated extension StoredModelResponse: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.isStream != rhs.isStream {return false}
     if lhs.provider != rhs.provider {return false}
     if lhs.model != rhs.model {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension BudgetRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BudgetRecord"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}budget_micro_usd\0\u{3}own_budget_micro_usd\0\u{3}spent_micro_usd\0\u{3}changed_at\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.budgetMicroUsd) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._ownBudgetMicroUsd) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.spentMicroUsd) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.budgetMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.budgetMicroUsd, fieldNumber: 1)
+    }
+    try { if let v = self._ownBudgetMicroUsd {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+    } }()
+    if self.spentMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.spentMicroUsd, fieldNumber: 3)
+    }
+    if self.changedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: BudgetRecord, rhs: BudgetRecord) -> Bool {
+    if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
+    if lhs._ownBudgetMicroUsd != rhs._ownBudgetMicroUsd {return false}
+    if lhs.spentMicroUsd != rhs.spentMicroUsd {return false}
+    if lhs.changedAt != rhs.changedAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

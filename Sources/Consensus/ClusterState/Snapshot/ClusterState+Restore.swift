@@ -133,6 +133,10 @@ extension ClusterState {
         case .models: return tables.models.restore(key: key, record: record) != nil
         case .streams: return tables.streams.restore(key: key, record: record) != nil
         case .instructions: return tables.instructions.restore(key: key, record: record) != nil
+        case .budgets:
+            guard let (key, record) = tables.budgets.restore(key: key, record: record) else { return false }
+            indexes.keptBudgetChanged(key, from: nil, to: record)
+            return true
         case .replays:
             guard let (key, record) = tables.replays.restore(key: key, record: record), record.task != nil,
                 record.job.dueAt == key.value

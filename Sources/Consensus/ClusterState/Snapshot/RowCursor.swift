@@ -60,6 +60,7 @@ struct RowCursor: Sendable {
         case .streams: append(tables.streams, to: &bytes, limit)
         case .instructions: append(tables.instructions, to: &bytes, limit)
         case .replays: append(tables.replays, to: &bytes, limit)
+        case .budgets: append(tables.budgets, to: &bytes, limit)
         }
     }
 

@@ -18,6 +18,8 @@ struct Indexes: Sendable {
     private(set) var jobs = JobIndex()
     /// The dry replays without an outcome.
     private(set) var replays = JobIndex()
+    /// The budgets of evicted parents, by their last change.
+    private(set) var keptBudgets = OrderedSet<Due<TaskKey>>()
     private(set) var bindings = BindingIndex()
     private(set) var waits = WaitIndex()
     var sources = SourceIndex()
@@ -280,6 +282,10 @@ struct Indexes: Sendable {
 
     mutating func tombstoneChanged(_ key: TaskKey, from old: TombstoneRecord?, to new: TombstoneRecord?) {
         timers.tombstoneExpiries.reschedule(key, from: old?.expiresAt ?? 0, to: new?.expiresAt ?? 0)
+    }
+
+    mutating func keptBudgetChanged(_ key: TaskKey, from old: BudgetRecord?, to new: BudgetRecord?) {
+        keptBudgets.reschedule(key, from: old?.changedAt ?? 0, to: new?.changedAt ?? 0)
     }
 
     mutating func flowChanged(_ flow: BytesKey, from old: FlowRecord?, to new: FlowRecord?) {

@@ -40,6 +40,7 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case streams = 36
     case instructions = 37
     case replays = 38
+    case budgets = 39
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

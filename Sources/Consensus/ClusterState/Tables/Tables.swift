@@ -38,6 +38,7 @@ struct Tables: Sendable {
     var streams = Table<StreamKey, Row<StreamRecord>>(.streams)
     var instructions = Table<BytesKey, Row<Instructions>>(.instructions)
     var replays = Table<NumberKey, Row<ReplayRecord>>(.replays)
+    var budgets = Table<TaskKey, Row<BudgetRecord>>(.budgets)
 }
 
 extension Tables {
@@ -55,7 +56,7 @@ extension Tables {
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
             "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
             "queues": queues.count, "streams": streams.count, "instructions": instructions.count,
-            "replays": replays.count,
+            "replays": replays.count, "budgets": budgets.count,
         ]
     }
 

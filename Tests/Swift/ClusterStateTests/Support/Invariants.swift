@@ -34,6 +34,7 @@ enum Invariants {
         for (key, row) in tables.flows.rows { indexes.flowChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.deadLetters.rows { indexes.deadLetterChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.queues.rows { indexes.queueChanged(key, from: nil, to: row.record) }
+        for (key, row) in tables.budgets.rows { indexes.keptBudgetChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.replays.rows { indexes.replayChanged(key, from: nil, to: row.record) }
         for (key, _) in tables.work.rows {
             if case .release(let boot) = key.subject { indexes.releaseChanged(boot, isPending: true) }
@@ -55,11 +56,13 @@ enum Invariants {
         compare("waiting jobs", kept.jobs.waiting.elementsEqual(right.jobs.waiting))
         compare("job classes", kept.jobs.waitingCounts.elementsEqual(right.jobs.waitingCounts) { $0 == $1 })
         compare("running jobs", kept.jobs.runningCounts.elementsEqual(right.jobs.runningCounts) { $0 == $1 })
+        compare("kept budgets", kept.keptBudgets.elementsEqual(right.keptBudgets))
         compare("waiting replays", kept.replays.waiting.elementsEqual(right.replays.waiting))
         compare("leased replays", kept.replays.leases.elementsEqual(right.replays.leases) { $0 == $1 })
         compare("replay expiries", kept.timers.replayExpiries.elementsEqual(right.timers.replayExpiries))
         compare("bound steps", kept.bindings.openSteps.elementsEqual(right.bindings.openSteps) { $0 == $1 })
-        compare("instructions", kept.bindings.instructionUses.elementsEqual(right.bindings.instructionUses) { $0 == $1 })
+        compare(
+            "instructions", kept.bindings.instructionUses.elementsEqual(right.bindings.instructionUses) { $0 == $1 })
         compare("restoring", kept.restoring.elementsEqual(right.restoring))
         compare(
             "leases", kept.jobs.leases.elementsEqual(right.jobs.leases) { $0.key == $1.key && $0.value == $1.value })
