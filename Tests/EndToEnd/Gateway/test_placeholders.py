@@ -157,3 +157,24 @@ def test_no_member_hides_a_password(post, vendor, provider):
     body["messages"][0]["name"] = PASSWORD
     assert post("chat", body).status == 200
     assert_hidden(vendor)
+
+
+@pytest.mark.parametrize(
+    ("member", "secret"),
+    [
+        ({"card": int(CARD)}, CARD),
+        ({"date_of_birth": "1980-02-03"}, "1980-02-03"),
+        ({f"https://app:{PASSWORD}@example.org": "x"}, PASSWORD),
+    ],
+)
+@pytest.mark.parametrize("place", ["array", "message"])
+def test_unknown_members_are_redacted_with_their_names(post, vendor, place, member, secret):
+    body = request_for("chat", "Hi", model="chat")
+    if place == "array":
+        body["documents"] = [member]
+    else:
+        body["messages"][0]["documents"] = member
+    assert post("chat", body).status == 200
+    sent = json.dumps(vendor.requests[0].body)
+    assert "documents" in sent
+    assert secret not in sent

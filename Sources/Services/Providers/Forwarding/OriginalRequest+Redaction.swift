@@ -24,8 +24,8 @@ extension OriginalRequest {
             guard name != "model", name != conversationField, !Self.openingFields.contains(name) else { return }
             if name == "tool_choice" || name == "context_management" {
                 rewriter.rewriteConversation(&value, under: name)
-            } else if value.objectMembers.isEmpty {
-                rewriter.rewriteAll(&value)
+            } else if value.objectMembers.isEmpty, value.arrayElements.isEmpty {
+                rewriter.rewriteMember(&value, named: name)
             } else {
                 rewriter.rewriteArguments(&value)
             }
@@ -56,19 +56,47 @@ private struct TextRewriter {
     func rewriteConversation(_ node: inout JSONNode, under place: String) {
         guard !node.isSigned else { return }
         node.editText(text)
+        if node.objectMembers.contains(where: { !Self.isPlainName($0.name) && text($0.name) != $0.name }) {
+            return rewriteArguments(&node)
+        }
         let parent = node
         node.editChildren { name, child in
             if let value = child.stringValue {
                 if Self.mustKeep(value, named: name.isEmpty ? place : name, in: parent, under: place) { return }
-                if !parent.isBinaryData(name, child) { child.editText(name == "arguments" ? arguments : text) }
+                if !parent.isBinaryData(name, child) { rewriteMember(&child, named: name) }
                 return
             }
+            if child.integerValue != nil { return rewriteMember(&child, named: name) }
             switch name {
-            case "input", "arguments": rewriteArguments(&child)
-            case "parameters", "input_schema", "input_examples", "output_schema": rewriteAll(&child)
+            case "input", "arguments", "input_examples": rewriteArguments(&child)
+            case "parameters", "input_schema", "output_schema": rewriteAll(&child)
             default: rewriteConversation(&child, under: name.isEmpty ? place : name)
             }
         }
+    }
+
+    /// Rewrites a string or a number. Outside the usual places of text, the member's name gives the detector its context.
+    func rewriteMember(_ node: inout JSONNode, named name: String) {
+        if name == "arguments" { return node.editText(arguments) }
+        let isLongNumber = node.integerValue ?? 0 >= Self.smallestSensitiveNumber && name != "seed"
+        guard isLongNumber || node.stringValue != nil && !Self.textFields.contains(name) else {
+            return node.editText(text)
+        }
+        var member = JSONNode(JSONValue(members: [name: JSONValue(node)]))
+        rewriteArguments(&member, readFrom: [])
+        guard let value = member.objectMembers.first?.value, JSONValue(value) != JSONValue(node) else { return }
+        node = value
+    }
+
+    /// Token limits and indexes are lower.
+    private static let smallestSensitiveNumber: Int64 = 10_000_000
+    private static let textFields: Set<String> = [
+        "", "content", "description", "input", "name", "output", "prompt_cache_key", "reasoning", "reasoning_content",
+        "refusal", "suffix", "text", "thinking",
+    ]
+
+    private static func isPlainName(_ name: String) -> Bool {
+        name.utf8.allSatisfy { $0 == UInt8(ascii: "_") || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) }
     }
 
     /// Whether a string belongs to the protocol, so that a placeholder in it would break the request.
@@ -105,7 +133,9 @@ private struct TextRewriter {
     }
 
     /// As text, the member names give the detector its context, and numbers are checked too.
-    func rewriteArguments(_ node: inout JSONNode) {
+    func rewriteArguments(_ node: inout JSONNode) { rewriteArguments(&node, readFrom: source) }
+
+    private func rewriteArguments(_ node: inout JSONNode, readFrom source: [UInt8]) {
         let before = String(decoding: node.written(from: source), as: UTF8.self)
         let after = arguments(before)
         if after != before { node = JSONNode(JSONValue.read(Array(after.utf8)) ?? ["input": .string(after)]) }
