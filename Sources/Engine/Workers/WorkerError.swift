@@ -30,7 +30,8 @@ package enum WorkerError: Error, Sendable {
     case unexpectedOutcome
 
     package static let modelCallClosedMessage = "the lease has ended, so its model call was closed"
-    package static let budgetExhaustedMessage = "the rest of the task's budget_usd does not cover this call"
+    package static let budgetExhaustedMessage =
+        "the rest of the task's budget_usd does not cover this call with its max_tokens"
 
     /// Whether a value that did not fit in the log may still fit in the file store.
     var exceedsLog: Bool {

@@ -38,7 +38,7 @@ struct NewTask: ParsableArguments {
     var deadline: TimeSpan?
     @Option(name: .long, help: "Maximum number of attempts.")
     var maxAttempts: Int?
-    @Option(name: .customLong("budget-usd"), help: "Budget for model calls, in US dollars.")
+    @Option(name: .customLong("budget-usd"), help: "Budget for model calls, in US dollars.", transform: Double.dollars)
     var budget: Double?
     @Option(name: .long, help: "When the budget is spent: fail (default), or approval to ask for more.")
     var onBudget: String?
@@ -54,7 +54,8 @@ struct NewTask: ParsableArguments {
     /// What was given, as members of the body of `POST /api/v1/tasks`; a title always goes with a type.
     /// - Parameter currentType: the type of the task that these options change.
     func members(on client: ClusterClient, currentType: String? = nil) async throws -> [String: JSONValue] {
-        let values = try await ParameterArguments(parameter).values(type: type ?? currentType, agents: agent, on: client)
+        let values = try await ParameterArguments(parameter).values(
+            type: type ?? currentType, agents: agent, on: client)
         return try members(with: values)
     }
 

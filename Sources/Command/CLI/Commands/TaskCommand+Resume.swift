@@ -22,7 +22,8 @@ extension TaskCommand {
         @Option(help: "The step of --from, if the plan has several.") var step: String?
         @Option(help: ArgumentHelp("Continue on the workers of this version.", valueName: "version"))
         var workerVersion: String?
-        @Option(help: "New total budget for model calls, in US dollars.") var budgetUsd: Double?
+        @Option(help: "New total budget for model calls, in US dollars.", transform: Double.dollars)
+        var budgetUsd: Double?
         @Flag(help: "Only dead letters.") var deadLetters = false
         @OptionGroup var failures: FailureOptions
         @Option(help: "Only selected tasks of this type.") var type: String?

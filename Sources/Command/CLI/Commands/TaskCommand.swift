@@ -79,7 +79,9 @@ struct TaskCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Approve a step that is awaiting approval, so that it can start.")
         @OptionGroup var decision: Decision
-        @Option(help: "For a request for a higher budget: the new total in US dollars (default: as requested).")
+        @Option(
+            help: "For a request for a higher budget: the new total in US dollars (default: as requested).",
+            transform: Double.dollars)
         var budgetUsd: Double?
         func run() async throws { try await decision.send("approve", budget: budgetUsd) }
     }
@@ -127,7 +129,8 @@ struct TaskCommand: ParsableCommand {
                 .post, "/api/v1/tasks/\(id.percentEncoded)/\(word)", body: JSONValue(members: body))
             TaskPrinting.print(answer.body, options.output)
             guard options.output == .table else { return }
-            Terminal.error("\(word == "approve" ? "Approved" : "Rejected"). Follow the task with: amas task watch \(id)")
+            Terminal.error(
+                "\(word == "approve" ? "Approved" : "Rejected"). Follow the task with: amas task watch \(id)")
         }
     }
 
