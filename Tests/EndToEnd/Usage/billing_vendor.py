@@ -23,7 +23,7 @@ class Charge:
 
 
 class BillingVendor(ThreadingHTTPServer):
-    """Two providers serve each model. A prompt starts with its burst, its seed, and "stay" or "leave"."""
+    """Two providers serve each model. A prompt starts with its burst and its seed."""
 
     request_queue_size = 256
 
@@ -67,7 +67,7 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         prompt = request["messages"][-1]["content"]
-        self.burst, seed, intent = prompt.split()[:3]
+        self.burst, seed = prompt.split()[:2]
         with self.server.lock:
             self.server.attempts[self.burst, seed] += 1
             attempt = f"{seed}-{self.server.attempts[self.burst, seed]}"
@@ -75,11 +75,11 @@ class Handler(BaseHTTPRequestHandler):
         self.server.running.add(self.id)
         try:
             with contextlib.suppress(ConnectionError):
-                self.serve(request, len(prompt) // 4, intent, random.Random(attempt))
+                self.serve(request, len(prompt) // 4, random.Random(attempt))
         finally:
             self.server.running.remove(self.id)
 
-    def serve(self, request, prompt_tokens, intent, draw):
+    def serve(self, request, prompt_tokens, draw):
         fault = draw.choices([None, "error", "cut", "slow"], [77, 10, 10, 3])[0]
         if fault == "error":
             self.send_error(500)
@@ -94,7 +94,8 @@ class Handler(BaseHTTPRequestHandler):
         if is_stream:
             self.begin("text/event-stream")
             self.send_event(json.dumps({"choices": [{"index": 0, "delta": {"content": f"<{self.id}>"}}]}))
-        while (is_stream or intent == "leave") and self.id not in self.server.followed:
+        # A response that is not streamed is billed in full, also if its client has left.
+        while is_stream and self.id not in self.server.followed:
             if select.select([self.connection], [], [], 0.01)[0]:
                 return
         limit = min(request.get("max_tokens") or LONGEST_RESPONSE, LONGEST_RESPONSE)

@@ -15,6 +15,7 @@ package final class RequestReservation: SharedTaskBudget {
         var failure: BudgetReserver.Failure?
         /// In micro-dollars: the cost of failed attempts that the task has already.
         var booked: UInt64 = 0
+        /// The reservations of calls that may outlast the request.
         var hedges: [UInt64] = []
         var lateCost = MicroUSD.zero
     }
@@ -82,6 +83,12 @@ package final class RequestReservation: SharedTaskBudget {
         return true
     }
 
+    package func coverAbandonedCall() {
+        state.withLock { state in
+            if let current = state.current.take() { state.hedges.append(current.id) }
+        }
+    }
+
     /// Lets the router use the reservation, if there is one, and report what overtaken calls have cost.
     package func attach(to options: inout RoutingOptions) {
         guard reserver.isSupported else { return }
@@ -92,7 +99,7 @@ package final class RequestReservation: SharedTaskBudget {
     /// Makes the report of the request's whole cost free the reservation, and removes what is booked already.
     package func complete(_ report: inout UsageReported) {
         let last = state.withLock { $0 }
-        last.keeper?.cancel()
+        if last.current != nil { last.keeper?.cancel() }
         report.reservation = last.current?.id ?? 0
         report.usage.costMicroUsd -= min(last.booked, report.usage.costMicroUsd)
     }

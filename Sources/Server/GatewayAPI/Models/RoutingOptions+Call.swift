@@ -19,6 +19,7 @@ extension RoutingOptions {
         cacheLifetime = try Self.seconds(call, .amasCache, prefix: prefix, in: 1...limits.cacheSeconds).map {
             .seconds($0)
         }
+        finishesAbandonedCalls = true
         if let text = call.header(.amasBudget) {
             guard let dollars = Double(text), dollars > 0, dollars <= limits.budgetUSD else {
                 throw .badRequest("X-Amas-Budget-USD", "must be a number above 0 and at most \(Int(limits.budgetUSD))")

@@ -48,6 +48,10 @@ struct TextCompletionsFormat: ClientFormat {
         case "stream": request.isStream = try value.flag(name)
         case "stream_options":
             includesUsage = try value.object(name).given("include_usage")?.flag("stream_options.include_usage") ?? false
+        case "max_tokens" where value.integerValue == 0:
+            // Such a request only scores its prompt.
+            request.chat.maximumOutputTokens = 0
+            requireEndpoint(for: "max_tokens: 0")
         case "max_tokens": request.chat.maximumOutputTokens = try value.count(name)
         case "temperature": request.chat.temperature = try value.fraction(name)
         case "top_p": request.chat.topP = try value.fraction(name)

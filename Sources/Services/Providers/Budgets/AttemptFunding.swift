@@ -21,6 +21,8 @@ struct AttemptFunding {
 
     private let router: ProviderRouter
     private let isPayerLimited: Bool
+    /// Whether a limit applies that other requests share.
+    let hasBudget: Bool
     /// The cost of the failed attempts that the task's budget knows of.
     private var passedOn = MicroUSD.zero
 
@@ -28,8 +30,9 @@ struct AttemptFunding {
     init?(for call: RoutedCall, router: ProviderRouter, hasConfiguredLimits: Bool) {
         self.router = router
         isPayerLimited = hasConfiguredLimits || !call.options.account.quotas.isEmpty
+        hasBudget = isPayerLimited || call.options.taskBudget != nil
         let isRequestLimited = call.options.maximumCost != nil || call.options.hardCostLimit != nil
-        guard isPayerLimited || isRequestLimited || call.options.taskBudget != nil else { return nil }
+        guard hasBudget || isRequestLimited else { return nil }
     }
 
     /// Waits for other requests' reservations only if no attempt of this request is running.

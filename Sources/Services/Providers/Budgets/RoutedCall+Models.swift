@@ -14,7 +14,8 @@ extension RoutedCall {
         for quota in options.account.quotas {
             if let models = quota.limits.models {
                 let allowed = models.isEmpty ? "no model" : "only " + models.joined(separator: ", ")
-                rules.append("\(quota.holder) may use \(allowed)")
+                let hint = models.contains { $0.contains("/") } ? " (limits name a model without its provider)" : ""
+                rules.append("\(quota.holder) may use \(allowed)\(hint)")
             }
             if quota.limits.requiresPrices {
                 rules.append("\(quota.holder) may use only models with a configured price")

@@ -7,4 +7,7 @@ public protocol SharedTaskBudget: Sendable {
 
     /// Reserves this amount in addition, if it is free now, until all attempts of the request have ended.
     func coverHedge(_ worstCase: MicroUSD, for timeout: Duration) async -> Bool
+
+    /// Keeps the current attempt covered after the end of its request, until the call has ended.
+    func coverAbandonedCall()
 }

@@ -119,7 +119,10 @@ extension ProviderCall {
             answer = Answer(result: .failure(ProviderFailure(reply, keys: keys, limits: limits, now: now)))
         } else if let json = JSONValue.read(reply.body) {
             let mismatch = "the response does not match the provider's dialect"
-            answer = read(json) ?? Answer(result: .failure(.retryable(.malformedResponse, mismatch)))
+            answer =
+                read(json)
+                ?? Answer(
+                    result: .failure(.retryable(.malformedResponse, mismatch)), usage: provider.dialect.usage(in: json))
             // A response with an error keeps its token counts.
             if let error = ProviderFailure(inBand: json, keys: keys, limits: limits) { answer.result = .failure(error) }
             answer.requestID = json.responseID

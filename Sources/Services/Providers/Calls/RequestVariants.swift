@@ -7,7 +7,7 @@ struct RequestVariants {
     /// Lower numbers in an error message are status codes and dates.
     private static let fewestOutputTokens = 2_048
     private static let universalOutputTokens = 4_096
-    private static let limitFields = ["max_tokens", "max_completion_tokens", "max_output_tokens"]
+    private static let limitFields = ["max_tokens", "max_completion_tokens", "max_output_tokens", "maximum tokens"]
     private static let mostRepairs = 16
 
     private let asked: ChatRequest

@@ -42,7 +42,7 @@ extension AnthropicMessages {
 
     /// Tokens written to or read from the cache are counted beside the input, not in it. Counts that a later message of
     /// a stream leaves out are those that came before.
-    fileprivate static func usage(_ counts: JSONValue, after earlier: TokenUsage? = nil) -> TokenUsage? {
+    static func usage(_ counts: JSONValue, after earlier: TokenUsage? = nil) -> TokenUsage? {
         guard let output = counts["output_tokens"]?.integer else { return earlier }
         let earlierCached: Int = (earlier?.cachedInput ?? 0) + (earlier?.cacheWrite ?? 0)
         let earlierInput: Int = (earlier?.input ?? 0) - earlierCached

@@ -38,7 +38,7 @@ extension CohereChat {
     }
 
     /// `tokens` and `cached_tokens` include the vendor's own prompt template, which is not billed.
-    fileprivate static func usage(_ counts: JSONValue?) -> TokenUsage? {
+    static func usage(_ counts: JSONValue?) -> TokenUsage? {
         guard let tokens = counts?["billed_units"] ?? counts?["tokens"], case .object = tokens else { return nil }
         return TokenUsage(
             input: tokens["input_tokens"]?.integer ?? 0, output: tokens["output_tokens"]?.integer ?? 0,

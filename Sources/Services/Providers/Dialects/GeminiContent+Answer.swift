@@ -32,7 +32,7 @@ extension GeminiContent {
     }
 
     /// Thoughts are counted beside the answer, not in it.
-    fileprivate static func usage(_ counts: JSONValue) -> TokenUsage? {
+    static func usage(_ counts: JSONValue) -> TokenUsage? {
         guard let input = counts["promptTokenCount"]?.integer else { return nil }
         let thoughts = counts["thoughtsTokenCount"]?.integer
         func audio(_ member: String) -> Int {

@@ -20,7 +20,7 @@ extension OllamaChat {
     static func stream() -> any WireStream { OllamaStream() }
 
     /// A prompt that was answered from the model's cache has no count.
-    fileprivate static func usage(_ answer: JSONValue) -> TokenUsage? {
+    static func usage(_ answer: JSONValue) -> TokenUsage? {
         let input = answer["prompt_eval_count"]?.integer
         let output = answer["eval_count"]?.integer
         guard input != nil || output != nil else { return nil }

@@ -86,11 +86,15 @@ extension OpenAIChat {
             audioOutput: outputDetails?["audio_tokens"]?.integer,
             tier: ServiceTier(answer["service_tier"]?.stringValue))
         // Some count reasoning beside the output instead of in it; their total tells.
-        let whole = usage + TokenUsage(input: 0, output: usage.reasoning ?? 0)
-        if let total = counts["total_tokens"]?.integer, whole.output > usage.output,
-            total == whole.input &+ whole.output
+        if let total = counts["total_tokens"]?.integer, input != nil, output != nil, total > usage.input &+ usage.output
         {
-            usage.output = whole.output
+            let rest = TokenUsage(input: 0, output: total &- usage.input &- usage.output).output
+            // Others count cached input beside the input.
+            let isCache = rest == (usage.cachedInput ?? 0) + (usage.cacheWrite ?? 0) || rest == usage.cacheWrite
+            if rest == usage.reasoning || usage.reasoning ?? 0 == 0 && !isCache {
+                usage.output = (usage + TokenUsage(input: 0, output: rest)).output
+                usage.reasoning = rest
+            }
         }
         return usage
     }

@@ -70,16 +70,7 @@ private struct ResponsesStream: WireStream {
         for (index, item) in (response["output"]?.arrayValue ?? []).enumerated().dropFirst(closedItems) {
             events += close(item, at: index)
         }
-        if let usage = response["usage"], let input = usage["input_tokens"]?.integer {
-            let details = usage["input_tokens_details"]
-            let counts = TokenUsage(
-                input: input, output: usage["output_tokens"]?.integer ?? 0,
-                cachedInput: details?["cached_tokens"]?.integer,
-                reasoning: usage["output_tokens_details"]?["reasoning_tokens"]?.integer,
-                cacheWrite: details?["cache_write_tokens"]?.positiveCount,
-                longCacheWrite: details?["cache_write_tokens_details"]?["ttl_12h_tokens"]?.positiveCount, tier: tier)
-            events.append(.usage(counts))
-        }
+        if let counts = OpenAIResponses.usage(in: response, tier: tier) { events.append(.usage(counts)) }
         let reason: FinishReason =
             switch status {
             case "completed": announcedCalls.isEmpty ? .stop : .toolCalls
@@ -119,5 +110,17 @@ private struct ResponsesStream: WireStream {
             }
         }
         return events
+    }
+}
+
+extension OpenAIResponses {
+    static func usage(in response: JSONValue, tier: ServiceTier?) -> TokenUsage? {
+        guard let usage = response["usage"], let input = usage["input_tokens"]?.integer else { return nil }
+        let details = usage["input_tokens_details"]
+        return TokenUsage(
+            input: input, output: usage["output_tokens"]?.integer ?? 0, cachedInput: details?["cached_tokens"]?.integer,
+            reasoning: usage["output_tokens_details"]?["reasoning_tokens"]?.integer,
+            cacheWrite: details?["cache_write_tokens"]?.positiveCount,
+            longCacheWrite: details?["cache_write_tokens_details"]?["ttl_12h_tokens"]?.positiveCount, tier: tier)
     }
 }

@@ -56,6 +56,19 @@ struct AttemptLog: Sendable {
         }
     }
 
+    /// Whether the provider has limited this request at least once for each of its keys.
+    func wasLimited(by provider: ProviderConfiguration) -> Bool {
+        let limits = attempts.count { attempt in
+            if case .failed(.limited) = attempt.outcome { attempt.provider == provider.id } else { false }
+        }
+        return limits >= max(1, provider.keys.count)
+    }
+
+    /// The provider's calls that have ended with output on the bill.
+    func billedCalls(at provider: ProviderID) -> Int {
+        attempts.count { $0.provider == provider && $0.usage?.output ?? 0 > 0 }
+    }
+
     var hasPartialAnswer: Bool {
         attempts.contains { attempt in
             if case .failed(.retryable(.partialAnswer, _)) = attempt.outcome { true } else { false }

@@ -50,6 +50,8 @@ struct CallPlan: Sendable {
         var callsAtOnce = 3
         /// Calls for one request, hedges included.
         var calls = 64
+        /// Failed calls with billed output, after which a provider is not retried.
+        var billedFailures = 3
         /// The delay before a denied takeover is considered again.
         var takeoverDelay: Duration = .milliseconds(250)
     }
@@ -244,6 +246,11 @@ struct CallPlan: Sendable {
             case .contextLength: leaveOut(noLargerThan: candidates[candidate].contextTokens)
             }
         }
+    }
+
+    /// Called after a failure, with the number of the candidate's calls whose output was billed.
+    mutating func limitRetries(of candidate: Int, billedCalls: Int) {
+        if billedCalls >= pacing.billedFailures { standings[candidate] = .out }
     }
 
     /// What was too long for one is too long for all that read no more.

@@ -15,7 +15,7 @@ final class HangCheck: Sendable {
         pass = asked.pass
         let deadline = ContinuousClock.now + min(Self.longestProbe, (end - .now) / 4)
         Task {
-            let responds = await router.respondsToProbe(asked, until: deadline)
+            let responds = await router.isResponsive(asked, until: deadline)
             hangs.store(!responds, ordering: .relaxed)
         }
     }

@@ -3,7 +3,7 @@ import Synchronization
 /// The running probes of keys. Calls that fail at the same time share one probe.
 final class KeyProbes: Sendable {
     enum Topic: Sendable, Hashable {
-        case access, rateLimit, hang
+        case access, rateLimit, hang, health
         case betaFlag(String)
     }
 

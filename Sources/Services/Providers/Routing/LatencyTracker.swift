@@ -39,7 +39,7 @@ struct LatencyTracker: Sendable {
     private(set) var running: [RunningCall] = []
     private var lastNumber: UInt64 = 0
     /// The last response or first token.
-    private var lastResponse: ContinuousClock.Instant?
+    var lastResponse: ContinuousClock.Instant?
     private var responses = Percentiles()
     private var firstTokens = Percentiles()
 

@@ -114,6 +114,31 @@ struct ProviderBoard: Sendable {
         positions[pass.provider].map { gates[$0].blame(pass, at: now) } ?? []
     }
 
+    /// Returns false if the failure counts only after a failed probe.
+    mutating func admitFailure(of provider: ProviderID, at now: ContinuousClock.Instant) -> Bool {
+        guard let position = positions[provider] else { return true }
+        let breaker = gates[position].breaker
+        guard breaker.standing.breaker == .closed else { return true }
+        return gates[position].breaker.confirmation.admitFailure(
+            followsSuccess: breaker.failuresInRow == 0, breaker.policy, nodes: nodes.count, at: now)
+    }
+
+    func hasFailedProbe(_ provider: ProviderID, at now: ContinuousClock.Instant) -> Bool {
+        guard let breaker = positions[provider].map({ gates[$0].breaker }) else { return false }
+        return breaker.confirmation.isConfirmed(breaker.policy, at: now)
+    }
+
+    /// - Returns: what the other nodes should know at once.
+    mutating func probeEnded(_ provider: ProviderID, isHealthy: Bool, at now: ContinuousClock.Instant)
+        -> [ProviderNotice]
+    {
+        positions[provider].map { gates[$0].probeEnded(isHealthy: isHealthy, at: now) } ?? []
+    }
+
+    func hasResponded(_ provider: ProviderID, since time: ContinuousClock.Instant) -> Bool {
+        positions[provider].flatMap { gates[$0].latency.lastResponse }.map { $0 >= time } ?? false
+    }
+
     /// See ``LatencyTracker/hangs(since:at:)``.
     func hangs(_ pass: ProviderGate.Pass, at now: ContinuousClock.Instant) -> Bool {
         positions[pass.provider].map { gates[$0].latency.hangs(since: pass.start, at: now) } ?? false
@@ -166,7 +191,9 @@ struct ProviderBoard: Sendable {
 
     func trips(at now: ContinuousClock.Instant) -> [BreakerTrip] {
         gates.compactMap { gate in
-            gate.breaker.verdict(at: now).map { BreakerTrip(provider: gate.provider.id, epoch: gate.standing.epoch, cause: $0) }
+            gate.breaker.verdict(at: now).map {
+                BreakerTrip(provider: gate.provider.id, epoch: gate.standing.epoch, cause: $0)
+            }
         }
     }
 

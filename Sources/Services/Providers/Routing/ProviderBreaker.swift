@@ -12,6 +12,7 @@ struct ProviderBreaker: Sendable {
     private(set) var counts = BreakerTally.Counts()
     /// When this node first saw that the circuit should open, under the current epoch.
     private var trippedAt: ContinuousClock.Instant?
+    var confirmation = FailureConfirmation()
 
     init(policy: BreakerPolicy, run: NodeRun) {
         self.policy = policy
@@ -24,6 +25,7 @@ struct ProviderBreaker: Sendable {
         breaker.standing = standing
         breaker.tally = tally
         breaker.counts = counts
+        breaker.confirmation = confirmation
         return breaker
     }
 
@@ -74,6 +76,7 @@ struct ProviderBreaker: Sendable {
             tally = BreakerTally(epoch: new.epoch)
             counts = BreakerTally.Counts()
             trippedAt = nil
+            confirmation = FailureConfirmation()
         }
         standing = new
     }

@@ -134,6 +134,16 @@ struct ProviderGate: Sendable {
         breaker.count(isSuccess: false, under: pass.epoch, at: now) ? [.outcome] : []
     }
 
+    /// - Returns: what the others should know at once.
+    mutating func probeEnded(isHealthy: Bool, at now: ContinuousClock.Instant) -> [ProviderNotice] {
+        guard isHealthy else {
+            breaker.confirmation.probeFailed(at: now)
+            return []
+        }
+        latency.lastResponse = now
+        return breaker.count(isSuccess: true, under: standing.epoch, at: now) ? [.outcome] : []
+    }
+
     // MARK: Keys
 
     mutating func replaceKey(at position: Int, with key: ProviderKey) {

@@ -129,6 +129,7 @@ extension ProviderRouter {
         call.conversation = request.messages
         call.prompt = UsageHistory.Prompt(request.messages, estimatedTokens: call.estimate.input)
         call.outputLimit = OutputLimit(request)
+        call.mayReason = request.effort != .off
         guard request.fileCount > 0 else { return call }
         let allowed = permittedProviders(options)
         // Routing reports why there is none.

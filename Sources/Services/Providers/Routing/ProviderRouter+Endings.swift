@@ -79,18 +79,13 @@ extension ProviderRouter {
     /// By which a deadline may be early or late.
     private static let timerSlack: Duration = .milliseconds(50)
 
-    /// These calls count against their providers.
-    func count(_ failures: [ProviderGate.Pass]) {
-        for pass in failures { tell(state.withLock { $0.board.blame(pass, at: .now) }) }
-    }
-
     /// Gives a pass back, and tells the other nodes what they should know.
     func finish(_ pass: ProviderGate.Pass, _ ending: ProviderGate.Ending, _ record: UsageRecord, on bill: Bill?) {
         book(record, on: bill)
         tell(state.withLock { $0.board.ended(pass, ending, usage: record.usage, cost: record.cost, at: .now) })
     }
 
-    private func tell(_ notices: [ProviderNotice]) {
+    func tell(_ notices: [ProviderNotice]) {
         for notice in notices {
             if case .keyLimited(_, _, let wait) = notice, wait < limits.shortestSharedWait { continue }
             hooks.notice(notice)

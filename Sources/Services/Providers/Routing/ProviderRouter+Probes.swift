@@ -51,7 +51,8 @@ extension ProviderRouter {
             case .accepted: return .refused(.invalid, text)
             case .refused, .replaced, .limited, .unknown: return .refused(.accountLimit, text)
             }
-        case .limited(let kind, let wait?, let text) where kind != .request && wait > ModelPause.longestUnconfirmed:
+        case .limited(let kind, let wait?, let text)
+        where kind != .request && (wait > ModelPause.longestUnconfirmed || asked.wasLimited):
             guard case .limited(let confirmed) = await probeRateLimit(of: asked, until: end) else {
                 return .limited(.request, retryAfter: wait, text)
             }
@@ -76,13 +77,15 @@ extension ProviderRouter {
         }
     }
 
-    /// Whether the model of a running call responds to a probe in time. A refusal is a response.
-    func respondsToProbe(_ asked: AskedProvider, until end: ContinuousClock.Instant) async -> Bool {
+    /// Whether the provider of a running call responds to a probe in time, if only with a refusal. A busy provider
+    /// may queue the probe, so a response to another call in the second half of the wait counts too.
+    func isResponsive(_ asked: AskedProvider, until end: ContinuousClock.Instant) async -> Bool {
+        let halfway = asked.pass.start + (end - asked.pass.start) / 2
         let subject = KeyProbes.Subject(deployment: asked.provider.deploymentID, key: asked.pass.pauseID, topic: .hang)
         let verdict = await keyProbes.verdict(on: subject, until: end) {
             await self.sendProbe(like: asked)?.isFaultOfProvider == true ? .unknown : .accepted
         }
-        return verdict == .accepted
+        return verdict == .accepted || state.withLock { $0.board.hasResponded(asked.provider.id, since: halfway) }
     }
 
     /// Disables the key if the provider refuses it.

@@ -12,6 +12,7 @@ struct RoutedCall: Sendable {
     /// Supplies the affinity if the options have none.
     var conversation: [ChatMessage] = []
     var prompt: UsageHistory.Prompt?
+    var mayReason = true
     /// The counts of the response, which are the best estimate for the calls that it has overtaken.
     var winnerUsage: TokenUsage?
     /// When its time is up.
@@ -35,6 +36,8 @@ struct AskedProvider: Sendable {
     var hasFullTime: Bool
     /// Its reservation is released after the call is booked.
     var grant: AttemptFunding.Grant
+    /// A further rate limit of this request pauses the model only if a probe is limited too.
+    var wasLimited = false
 }
 
 /// What came of it.
@@ -70,6 +73,7 @@ extension ProviderRouter {
             ($0.fruitlessRequests >= $0.settings.breaker.failuresInRow, $0.settings.hasSpendingLimits)
         }
         var funding = AttemptFunding(for: call, router: self, hasConfiguredLimits: hasLimits)
+        let finishesCalls = call.options.finishesAbandonedCalls && call.kind == .unary && funding?.hasBudget == true
         var refusal: RoutingError?
         var plan = CallPlan(
             candidates.map(\.plan), until: call.end, asksOnce: isOutage,
@@ -126,7 +130,8 @@ extension ProviderRouter {
                     }
                 }
                 let hasFullTime = call.kind != .stream || plan.isLastResort(position)
-                switch admit(id, call, hasFullTime: hasFullTime) {
+                let end = finishesCalls ? .now + limits.longestTimeout : call.end
+                switch admit(id, call, hasFullTime: hasFullTime, until: end) {
                 case .admitted(let provider, let pass, let deadlines):
                     if needsAllowance {
                         state.withLock { $0.hedges.spend() }
@@ -135,7 +140,7 @@ extension ProviderRouter {
                     let this = AskedProvider(
                         position: position, provider: provider, pass: pass,
                         hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime,
-                        grant: grant)
+                        grant: grant, wasLimited: log.wasLimited(by: provider))
                     asked.append(this)
                     calls.begin {
                         let step = call.options.account.attribution?.step
@@ -149,13 +154,16 @@ extension ProviderRouter {
                     }
                 case .refused(let model, let reason, let until):
                     release(grant.reservation)
+                    if reason == .suspected, plan.isLastResort(position) { reviewSuspicion(of: id) }
                     log.skip(id, model, reason, until: until)
                     plan.passedOver(position, until: until, isFinal: reason.isFinal)
                 }
             case .wait(let moment):
                 if asked.isEmpty { count(blame.judge(isAnswered: false)) }
                 let start = ContinuousClock.now
-                guard let answered = await calls.next(until: moment, alarms) else {
+                if finishesCalls, start >= call.end { break routing }
+                let wake = finishesCalls ? min(moment ?? call.end, call.end) : moment
+                guard let answered = await calls.next(until: wake, alarms) else {
                     if asked.isEmpty { log.waited(.now - start) }
                     if let moment, ContinuousClock.now < moment { plan.lookAgain() }
                     continue
@@ -165,6 +173,8 @@ extension ProviderRouter {
                 case .success(let winner): won = winner
                 case .failure(let failure):
                     plan.failed(answered.asked.position, failure, hadFullTime: answered.asked.hasFullTime, at: .now)
+                    let billedCalls = log.billedCalls(at: answered.asked.provider.id)
+                    plan.limitRetries(of: answered.asked.position, billedCalls: billedCalls)
                 }
             case .giveUp: break routing
             }
@@ -173,10 +183,12 @@ extension ProviderRouter {
         var decided = call
         decided.winnerUsage = won?.record.usage
         if !asked.isEmpty { calls.redirectUnheard { [decided] in self.closeUnheard($0, for: decided) } }
-        calls.leave(cancelling: won == nil)
+        calls.leave(cancelling: won == nil && !finishesCalls)
+        if finishesCalls, won == nil, !asked.isEmpty { call.options.taskBudget?.coverAbandonedCall() }
+        let hasTimedOut = finishesCalls && won == nil && !Task.isCancelled
         for slower in asked {
             let estimate = estimate(ofRunning: slower, for: decided)
-            log.end(slower.provider, .overtaken, estimate)
+            log.end(slower.provider, hasTimedOut ? .failed(ProviderFailure(.timeout(.total))) : .overtaken, estimate)
             call.options.bill?.add(estimate)
         }
         for attempt in log.attempts where call.kind != .stream || attempt.outcome != .completed {
@@ -210,7 +222,9 @@ extension ProviderRouter {
         case refused(model: String, Unavailability, until: ContinuousClock.Instant?)
     }
 
-    private func admit(_ id: ProviderID, _ call: RoutedCall, hasFullTime: Bool) -> Admission {
+    private func admit(_ id: ProviderID, _ call: RoutedCall, hasFullTime: Bool, until end: ContinuousClock.Instant)
+        -> Admission
+    {
         state.withLock { state in
             // The configuration may have changed since the request began.
             guard let position = state.board.position(of: id),
@@ -224,7 +238,7 @@ extension ProviderRouter {
             {
             case .admitted(let pass):
                 return .admitted(
-                    provider, pass, deadlines(for: provider, call.kind, hasFullTime: hasFullTime, until: call.end))
+                    provider, pass, deadlines(for: provider, call.kind, hasFullTime: hasFullTime, until: end))
             case .refused(let reason, let until): return .refused(model: provider.model, reason, until: until)
             }
         }

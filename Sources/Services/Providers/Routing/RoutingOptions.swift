@@ -29,6 +29,9 @@ public struct RoutingOptions: Sendable {
     public var taskBudget: (any SharedTaskBudget)?
     /// Receives what a call that outlasted its request has cost above its estimate on the bill.
     public var onLateCost: (@Sendable (MicroUSD) -> Void)?
+    /// Under a budget, a call that is not streamed continues after the request is cancelled or has timed out. The
+    /// provider may bill the whole response, and only its end has the token counts.
+    public var finishesAbandonedCalls = false
     /// The maximum age of a cached response to the same request. Nil bypasses the cache.
     public var cacheLifetime: Duration?
     /// Makes a whole response arrive as a stream, and receives its text so far. After a failover the text starts again.

@@ -11,7 +11,8 @@ extension ProviderRouter {
         var record = call.record(of: asked, ending, usage)
         if usage?.isEstimate == true {
             let rough = record
-            let limit = call.outputLimit.tokens(at: asked.provider)
+            // The history adds only hidden reasoning to the output.
+            let limit = call.mayReason ? call.outputLimit.tokens(at: asked.provider) : 0
             let improved = state.withLock { $0.history.improvedUsage(of: rough, outputLimit: limit, at: .now) }
             record = call.record(of: asked, ending, improved)
         }

@@ -104,7 +104,8 @@ extension VendorError {
                 let isOfContent = Meaning.contentPolicy.words.contains(where: text.contains)
                 return isOfKey && !isOfContent && meaning.words.contains(where: text.contains)
             case .contextLength: return effectiveStatus != 429 && describesOverflow(text)
-            case .unservable, .contentPolicy, .requestSize: return meaning.words.contains(where: text.contains)
+            case .contentPolicy: return meaning.words.contains(where: Self.withoutQuotations(text).contains)
+            case .unservable, .requestSize: return meaning.words.contains(where: text.contains)
             case .rate, .concurrency, .capacity:
                 return !isOfRequest && meaning.words.contains(where: text.contains)
             }
@@ -123,6 +124,17 @@ extension VendorError {
     private func describesOverflow(_ text: String) -> Bool {
         if hasRateLimitCode || ["per min", "per day", "please wait"].contains(where: text.contains) { return false }
         if ["invalid schema", "invalid 'tools", "tools.", "tools["].contains(where: text.hasPrefix) { return false }
-        return Meaning.contextLength.words.contains { text.contains($0) && !text.contains("'\($0)'") }
+        return Meaning.contextLength.words.contains(where: Self.withoutQuotations(text).contains)
+    }
+
+    /// Removes short quoted values, which come from the request. A proxy may quote the vendor's whole message.
+    private static func withoutQuotations(_ text: String) -> String {
+        let longestValue = 24
+        let parts = text.split(separator: "'", omittingEmptySubsequences: false)
+        let kept = parts.indices.filter { place in
+            guard place > 0, place < parts.count - 1, parts[place].count <= longestValue else { return true }
+            return parts[place - 1].last?.isLetter == true || parts[place - 1].hasSuffix(": ") && text.contains("{")
+        }
+        return kept.map { parts[$0] }.joined(separator: "'")
     }
 }

@@ -117,6 +117,8 @@ struct ProviderRouterTests {
             }
             #expect(router.trips.isEmpty)
             for _ in 0..<5 { _ = try await router.complete(question, RoutingOptions(account: account)) }
+            // The last failure counts after its probe.
+            while router.trips.count < 2 { try await Task.sleep(for: .milliseconds(5)) }
             #expect(Set(router.trips.map(\.provider)) == [ProviderID("a"), ProviderID("b")])
         }
     }

@@ -197,7 +197,8 @@ struct RouterFaultTests {
         let providers = [settings("unpriced", at: server), settings("free", at: server, change: price(0, 0))]
         try await withRouter(providers, limits) { router in
             var options = options
-            #expect(try await router.complete(question, options).provider == ProviderID("free"))
+            let answer = try await router.complete(question, options)
+            #expect(answer.provider == ProviderID("free"))
             options.providers = [ProviderID("unpriced")]
             let reason = "the model is not allowed: router.require_prices allows only models with a configured price"
             await #expect(throws: RoutingError.quota(.model(reason))) { try await router.complete(question, options) }

@@ -104,7 +104,10 @@ struct RouterTimeTests {
         let options = hurried
         try await withRouter([settings("a", at: first), settings("b", at: second)]) { router in
             let calls = (0..<10).map { _ in Task { try await router.complete(question, options) } }
-            for call in calls { #expect(try await call.value.provider == ProviderID("b")) }
+            for call in calls {
+                let answer = try await call.value
+                #expect(answer.provider == ProviderID("b"))
+            }
         }
     }
 
