@@ -15,6 +15,8 @@ router_without_peers() {
   local url="$1/v1/chat/completions" messages='"messages":[{"role":"user","content":"Which member may fail?"}]'
   measure_requests router requests/s "$url" "$2" "{\"model\":\"healthy\",$messages}" '"choices"'
   measure_requests router_stream requests/s "$url" "$2" "{\"model\":\"healthy\",$messages,\"stream\":true}" '[DONE]'
+  measure_requests router_failing requests/s "$url" "$2" "{\"model\":\"failing\",$messages}" '"choices"'
+  measure_requests router_hanging requests/s "$url" "$2" "{\"model\":\"hanging\",$messages}" '"choices"'
 }
 
 measure() {
