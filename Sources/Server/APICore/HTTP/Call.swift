@@ -50,7 +50,7 @@ package struct Call: Sendable {
         }
     }
 
-    package func header(_ name: HTTPField.Name) -> String? { head.headerFields[name] }
+    package func header(_ name: HTTPField.Name) -> String? { head.headerFields.value(of: name) }
 
     /// A boolean query parameter; false if absent.
     package func flag(_ name: String) throws(Problem) -> Bool {

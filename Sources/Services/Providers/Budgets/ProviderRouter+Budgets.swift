@@ -32,7 +32,7 @@ extension ProviderRouter {
         until deadline: ContinuousClock.Instant
     ) async -> Result<CallReservation, RoutingError>? {
         // A call can be admitted just as its client leaves.
-        let inbox = RunningCalls<Result<CallReservation, RoutingError>>(on: nil) { self.release(try? $0.get()) }
+        let inbox = RunningCalls<Result<CallReservation, RoutingError>>(on: nil)
         let waiter = BudgetKeeper.Waiter(call: call, quotas: quotas, since: since, resume: { inbox.deliver($0) })
         guard let ticket = state.withLock({ $0.budgets.enqueue(waiter) }) else { return nil }
         admitWaitingCalls()
@@ -41,7 +41,7 @@ extension ProviderRouter {
             if let result = await inbox.next(until: deadline, alarms) { return result }
         }
         state.withLock { $0.budgets.withdraw(ticket, of: call) }
-        inbox.leave(cancelling: false)
+        inbox.leave(cancelling: false) { self.release(try? $0.get()) }
         return nil
     }
 

@@ -22,13 +22,8 @@ extension ProviderConfiguration {
 
     /// Returns the configuration of the named model, or of the default model if there is no name.
     public func serving(_ name: String?) -> ProviderConfiguration? {
-        withModel(name) { $0 }
-    }
-
-    /// Reads from what `serving` would return, without copying the configuration.
-    func withModel<Value>(_ name: String?, _ read: (ProviderConfiguration) -> Value?) -> Value? {
-        guard let name, !isNamed(name) else { return read(self) }
-        return self.otherModels.firstIndex { $0.isNamed(name) }.flatMap { read(self.otherModels[$0]) }
+        guard let name, !isNamed(name) else { return self }
+        return self.otherModels.first { $0.isNamed(name) }
     }
 
     /// All models of a provider use the same keys.

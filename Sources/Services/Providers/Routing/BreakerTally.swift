@@ -65,6 +65,7 @@ struct BreakerTally: Sendable {
     /// Why the circuit should open; nil if it need not.
     func verdict(_ policy: BreakerPolicy, at now: ContinuousClock.Instant) -> BreakerCause? {
         if failuresInRow >= policy.failuresInRow { return .failuresInRow(failuresInRow) }
+        guard slices.contains(where: { $0.failures > 0 }) else { return nil }
         let recent = slices.filter { now - $0.begin < policy.window }
         let failures = recent.reduce(0) { $0 + $1.failures }
         let calls = recent.reduce(failures) { $0 + $1.successes }

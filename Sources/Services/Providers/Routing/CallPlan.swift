@@ -167,13 +167,12 @@ struct CallPlan: Sendable {
 
     /// The call under way that began first, when the latest one began, and how many there are.
     private var running: (first: Running, latest: ContinuousClock.Instant, count: Int)? {
-        let running = standings.enumerated().compactMap { candidate, standing -> Running? in
-            if case .running(let since) = standing { (candidate, since) } else { nil }
+        var found: (first: Running, latest: ContinuousClock.Instant, count: Int)?
+        for case (let candidate, .running(let since)) in standings.enumerated() {
+            let (first, latest, count) = found ?? ((candidate, since), since, 0)
+            found = (since < first.since ? (candidate, since) : first, max(latest, since), count + 1)
         }
-        guard let first = running.min(by: { $0.since < $1.since }), let latest = running.map({ $0.since }).max() else {
-            return nil
-        }
-        return (first, latest, running.count)
+        return found
     }
 
     /// Whether no other provider is left to try instead of this one.

@@ -7,12 +7,12 @@ final class HangCheck: Sendable {
     /// A healthy model responds to a probe sooner.
     private static let longestProbe = Duration.seconds(10)
 
-    let pass: ProviderGate.Pass
+    let asked: AskedProvider
     private let hangs = Atomic(false)
 
     /// Starts the probe, and leaves the next provider most of the time until `end`.
     init(_ asked: AskedProvider, router: ProviderRouter, until end: ContinuousClock.Instant) {
-        pass = asked.pass
+        self.asked = asked
         let deadline = ContinuousClock.now + min(Self.longestProbe, (end - .now) / 4)
         Task {
             let responds = await router.isResponsive(asked, until: deadline)

@@ -87,6 +87,16 @@ struct ProviderBoard: Sendable {
 
     // MARK: Calls
 
+    /// Reads single parts of the gate, because a copy of the whole is expensive.
+    func outlook(of position: Int, _ kind: ProviderGate.CallKind) -> (
+        expectedTime: Duration?, hedgeAfter: Duration?, isAvailable: Bool
+    ) {
+        (
+            gates[position].latency.expectedTime(kind), gates[position].latency.hedgeAfter(kind),
+            gates[position].breaker.decidedRefusal == nil
+        )
+    }
+
     mutating func admit(
         _ position: Int, _ kind: ProviderGate.CallKind, model: String? = nil, affinity: Affinity? = nil, tokens: Int,
         at now: ContinuousClock.Instant

@@ -14,8 +14,7 @@ extension ProviderRouter {
     func candidates(for call: RoutedCall) throws(RoutingError) -> [Candidate] {
         var (found, strategy) = state.withLock { state in
             state.hedges.requestBegan(percent: state.settings.hedgePercent)
-            let gates = state.board.gates
-            let able = gates.indices.compactMap { Self.candidate(at: gates[$0], rank: $0, for: call, state.settings) }
+            let able = state.board.providers.indices.compactMap { Self.candidate(ranked: $0, for: call, in: state) }
             return (able, call.options.strategy ?? state.settings.strategy)
         }
         guard !found.isEmpty else { throw .noProvider }
@@ -34,22 +33,21 @@ extension ProviderRouter {
         return found
     }
 
-    private static func candidate(
-        at gate: ProviderGate, rank: Int, for call: RoutedCall, _ settings: RouterSettings
-    ) -> Candidate? {
-        let id = gate.provider.id
-        guard call.options.providers?.contains(id) ?? true else { return nil }
-        return gate.provider.withModel(call.chosenModel(at: id)) { provider in
-            guard let name = call.kind == .embeddings ? provider.embeddingModel : provider.modelName else { return nil }
-            let cost = provider.price(of: call.kind).cost(of: call.estimate)
-            return Candidate(
-                id: id, modelName: name, weight: provider.weight, isAllowed: call.isAllowed(at: provider, settings),
-                measure: RoutingMeasure(rank: rank, expectedTime: gate.latency.expectedTime(call.kind), cost: cost),
-                plan: CallPlan.Candidate(
-                    contextTokens: provider.contextTokens, hedgeAfter: gate.latency.hedgeAfter(call.kind),
-                    keys: provider.keys.count,
-                    isAvailable: !gate.standing.isDisabled && gate.standing.breaker == .closed))
-        }
+    private static func candidate(ranked rank: Int, for call: RoutedCall, in state: borrowing State) -> Candidate? {
+        let configured = state.board.providers[rank]
+        let id = configured.id
+        guard call.options.providers?.contains(id) ?? true,
+            let provider = configured.serving(call.chosenModel(at: id)),
+            let name = call.kind == .embeddings ? provider.embeddingModel : provider.modelName
+        else { return nil }
+        let outlook = state.board.outlook(of: rank, call.kind)
+        let cost = provider.price(of: call.kind).cost(of: call.estimate)
+        return Candidate(
+            id: id, modelName: name, weight: provider.weight, isAllowed: call.isAllowed(at: provider, state.settings),
+            measure: RoutingMeasure(rank: rank, expectedTime: outlook.expectedTime, cost: cost),
+            plan: CallPlan.Candidate(
+                contextTokens: provider.contextTokens, hedgeAfter: outlook.hedgeAfter, keys: provider.keys.count,
+                isAvailable: outlook.isAvailable))
     }
 
     /// The weighted deployments of one model exchange their places. Every other candidate keeps its place.

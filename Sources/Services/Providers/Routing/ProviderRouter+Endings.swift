@@ -8,25 +8,43 @@ extension ProviderRouter {
     func settle<Value>(
         _ answered: Answered<Value>, for call: RoutedCall, _ log: inout AttemptLog, _ blame: inout Blame
     ) -> Result<Won<Value>, ProviderFailure> {
-        let (provider, pass, answer) = (answered.asked.provider, answered.asked.pass, answered.answer)
+        let provider = answered.asked.provider
+        let answer = answered.answer
         switch answer.result {
         case .success(let value):
             let usage = call.kind == .stream ? nil : answer.usage
             let record = self.record(of: answered.asked, for: call, .succeeded, usage, requestID: answer.requestID)
             log.end(provider, .completed, record)
-            return .success(
-                Won(
-                    value: value, asked: answered.asked, record: record, attempts: log.attempts, changes: answer.changes
-                ))
+            let success = CallSuccess(value: value, record: record, changes: answer.changes)
+            return .success(Won(asked: answered.asked, success: success))
         case .failure(let failure):
             let closed = close(answered, failure, for: call, on: call.options.bill)
             release(answered.asked.grant.reservation)
-            if closed.isFault { blame.add(pass, failure) }
+            if closed.isFault { blame.add(answered.asked.pass, failure) }
             log.end(provider, .failed(failure), closed.record)
             logger.info(
                 "provider failed",
                 metadata: ["provider": "\(provider.id)", "outcome": "\(failure.kind)", "error": "\(failure.detail)"])
             return .failure(failure)
+        }
+    }
+
+    /// Ends a request whose calls are still running, and puts their estimates on its bill.
+    /// - Parameter finishesCalls: whether they continue even if none has won.
+    func leave<Value>(
+        _ asked: [AskedProvider], running calls: RunningCalls<Answered<Value>>, of call: RoutedCall,
+        after won: Won<Value>?, finishesCalls: Bool, _ log: inout AttemptLog
+    ) {
+        var decided = call
+        decided.winnerUsage = won?.record.usage
+        calls.leave(cancelling: won == nil && !finishesCalls) { [decided] in self.closeUnheard($0, for: decided) }
+        let areAbandoned = finishesCalls && won == nil
+        if areAbandoned { call.options.taskBudget?.coverAbandonedCall() }
+        let hasTimedOut = areAbandoned && !Task.isCancelled
+        for slower in asked {
+            let estimate = estimate(ofRunning: slower, for: decided)
+            log.end(slower.provider, hasTimedOut ? .failed(ProviderFailure(.timeout(.total))) : .overtaken, estimate)
+            call.options.bill?.add(estimate)
         }
     }
 

@@ -26,39 +26,6 @@ struct RoutedCall: Sendable {
     }
 }
 
-/// A provider that is asked.
-struct AskedProvider: Sendable {
-    /// Among the candidates.
-    var position: Int
-    var provider: ProviderConfiguration
-    var pass: ProviderGate.Pass
-    /// See ``CallPlan/failed(_:_:hadFullTime:at:)``.
-    var hasFullTime: Bool
-    /// Its reservation is released after the call is booked.
-    var grant: AttemptFunding.Grant
-    /// A further rate limit of this request pauses the model only if a probe is limited too.
-    var wasLimited = false
-}
-
-/// What came of it.
-struct Answered<Value: Sendable>: Sendable {
-    var asked: AskedProvider
-    var answer: ProviderCall.Answer<Value>
-}
-
-/// A call that a provider has answered. Its gate wants the pass back when the answer is over.
-struct Won<Value: Sendable>: Sendable {
-    var value: Value
-    var asked: AskedProvider
-    /// Not booked yet. A stream gets another record at its end.
-    var record: UsageRecord
-    var attempts: [ProviderAttempt]
-    var changes: RequestChanges
-
-    var provider: ProviderConfiguration { asked.provider }
-    var pass: ProviderGate.Pass { asked.pass }
-}
-
 extension ProviderRouter {
     /// The last argument is the cost at which the response must be cut.
     typealias Ask<Value> =
@@ -83,15 +50,14 @@ extension ProviderRouter {
         var asked: [AskedProvider] = []
         var hangCheck: HangCheck?
         let isSmall = call.kind != .embeddings && call.estimate.input <= limits.smallPromptTokens
-        let calls = RunningCalls<Answered<Value>>(
-            on: isSmall ? call.options.executor : nil, unheard: { self.closeUnheard($0, for: call) })
+        let calls = RunningCalls<Answered<Value>>(on: isSmall ? call.options.executor : nil)
         var won: Won<Value>?
         routing: while won == nil, !Task.isCancelled {
             switch plan.next(at: .now) {
             case .call(let position, let isHedge):
                 let id = candidates[position].id
                 let isAlone = asked.isEmpty
-                if hangCheck?.pass != asked.last?.pass { hangCheck = nil }
+                if hangCheck?.asked !== asked.last { hangCheck = nil }
                 let needsAllowance = !isAlone && hangCheck?.isConfirmed != true
                 if needsAllowance, !state.withLock({ isHedge ? $0.hedges.isLeft : $0.hedges.allowsTakeover }) {
                     if !isHedge, hangCheck == nil, settings.hedgePercent > 0 {
@@ -142,13 +108,12 @@ extension ProviderRouter {
                         hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime,
                         grant: grant, wasLimited: log.wasLimited(by: provider))
                     asked.append(this)
-                    calls.begin {
-                        let step = call.options.account.attribution?.step
-                        var answer = await call.kind.traced(provider, step: step) {
-                            await ask(provider, pass.key, deadlines, this.grant.costLimit)
+                    calls.begin { [attribution = call.options.account.attribution, requestEnd = call.end] in
+                        var answer = await this.pass.kind.traced(provider, step: attribution?.step) {
+                            await ask(provider, this.pass.key, deadlines, this.grant.costLimit)
                         }
                         if case .failure(let failure) = answer.result {
-                            answer.result = .failure(await self.verified(failure, of: this, until: call.end))
+                            answer.result = .failure(await self.verified(failure, of: this, until: requestEnd))
                         }
                         return Answered(asked: this, answer: answer)
                     }
@@ -180,16 +145,10 @@ extension ProviderRouter {
             }
         }
         count(blame.judge(isAnswered: won != nil))
-        var decided = call
-        decided.winnerUsage = won?.record.usage
-        if !asked.isEmpty { calls.redirectUnheard { [decided] in self.closeUnheard($0, for: decided) } }
-        calls.leave(cancelling: won == nil && !finishesCalls)
-        if finishesCalls, won == nil, !asked.isEmpty { call.options.taskBudget?.coverAbandonedCall() }
-        let hasTimedOut = finishesCalls && won == nil && !Task.isCancelled
-        for slower in asked {
-            let estimate = estimate(ofRunning: slower, for: decided)
-            log.end(slower.provider, hasTimedOut ? .failed(ProviderFailure(.timeout(.total))) : .overtaken, estimate)
-            call.options.bill?.add(estimate)
+        if asked.isEmpty {
+            calls.leave(cancelling: false) { _ in }
+        } else {
+            leave(asked, running: calls, of: call, after: won, finishesCalls: finishesCalls, &log)
         }
         for attempt in log.attempts where call.kind != .stream || attempt.outcome != .completed {
             hooks.observe(.attempt(attempt))

@@ -11,26 +11,14 @@ final class RunningCalls<Ending: Sendable>: Sendable {
         var reader: CheckedContinuation<Void, Never>?
         /// Set by an alarm or a cancellation, which may come before the reader waits.
         var isWoken = false
-        var hasLeft = false
-    }
-
-    private struct Receiver: Sendable {
-        let receive: @Sendable (Ending) -> Void
+        /// Set when the request has left.
+        var unheard: (@Sendable (Ending) -> Void)?
     }
 
     private let state = Mutex(State())
-    private let unheard: Mutex<Receiver>
     private let executor: (any TaskExecutor)?
 
-    /// - Parameter unheard: gets what ends after ``leave(cancelling:)``.
-    init(on executor: (any TaskExecutor)?, unheard: @escaping @Sendable (Ending) -> Void) {
-        self.executor = executor
-        self.unheard = Mutex(Receiver(receive: unheard))
-    }
-
-    func redirectUnheard(to receive: @escaping @Sendable (Ending) -> Void) {
-        unheard.withLock { $0 = Receiver(receive: receive) }
-    }
+    init(on executor: (any TaskExecutor)?) { self.executor = executor }
 
     func begin(_ call: @escaping @Sendable () async -> Ending) {
         let task = Task(executorPreference: executor) { self.deliver(await call()) }
@@ -60,22 +48,23 @@ final class RunningCalls<Ending: Sendable>: Sendable {
     }
 
     /// To be called once, when nobody waits any more.
-    func leave(cancelling isCancelled: Bool) {
+    /// - Parameter unheard: gets the calls that end from now on.
+    func leave(cancelling isCancelled: Bool, unheard: @escaping @Sendable (Ending) -> Void) {
         let last = state.withLock { state in
-            defer { state = State(hasLeft: true) }
+            defer { state = State(unheard: unheard) }
             return state
         }
         if isCancelled { for task in last.tasks { task.cancel() } }
-        for ending in last.endings { unheard.withLock { $0 }.receive(ending) }
+        for ending in last.endings { unheard(ending) }
     }
 
     func deliver(_ ending: Ending) {
-        let (hasLeft, reader) = state.withLock { state in
-            if !state.hasLeft { state.endings.append(ending) }
-            return (state.hasLeft, state.reader.take())
+        let (unheard, reader) = state.withLock { state in
+            if state.unheard == nil { state.endings.append(ending) }
+            return (state.unheard, state.reader.take())
         }
         reader?.resume()
-        if hasLeft { unheard.withLock { $0 }.receive(ending) }
+        unheard?(ending)
     }
 
     private func wake() {

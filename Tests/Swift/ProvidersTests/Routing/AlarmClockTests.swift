@@ -24,7 +24,7 @@ struct AlarmClockTests {
     func cancellation(isBefore: Bool) async {
         let task = Task { [alarms] in
             if isBefore { while !Task.isCancelled { await Task.yield() } }
-            let calls = RunningCalls<Int>(on: nil) { _ in }
+            let calls = RunningCalls<Int>(on: nil)
             #expect(await calls.next(until: .now + .seconds(3_600), alarms) == nil)
         }
         if !isBefore { while alarms.sleeperCount == 0 { await Task.yield() } }
