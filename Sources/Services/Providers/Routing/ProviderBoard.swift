@@ -133,6 +133,15 @@ struct ProviderBoard: Sendable {
             followsSuccess: breaker.failuresInRow == 0, breaker.policy, nodes: nodes.count, at: now)
     }
 
+    /// Counts or drops a failure that has waited for a probe.
+    mutating func settleFailure(_ pass: ProviderGate.Pass, isConfirmed: Bool, at now: ContinuousClock.Instant)
+        -> [ProviderNotice]
+    {
+        guard let position = positions[pass.provider] else { return [] }
+        gates[position].breaker.confirmation.settlePendingFailure()
+        return isConfirmed ? blame(pass, at: now) : []
+    }
+
     func hasFailedProbe(_ provider: ProviderID, at now: ContinuousClock.Instant) -> Bool {
         guard let breaker = positions[provider].map({ gates[$0].breaker }) else { return false }
         return breaker.confirmation.isConfirmed(breaker.policy, at: now)

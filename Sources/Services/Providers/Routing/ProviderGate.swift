@@ -88,6 +88,7 @@ struct ProviderGate: Sendable {
         if let refusal = breaker.expectedRefusal(at: now) { throw refusal }
         // A provider that has just failed, or begins to hang, must not get every request of the next seconds.
         let isSuspected = breaker.failuresInRow > 0 || latency.isStalled(at: now)
+        if isSuspected, breaker.confirmation.pending > 0 { throw CallRefusal(reason: .suspected) }
         if isSuspected, latency.running.count(where: \.isUnderSuspicion) >= breaker.policy.callsUnderSuspicion {
             throw CallRefusal(reason: .suspected)
         }

@@ -10,8 +10,8 @@ extension ProviderRouter {
                 continue
             }
             Task {
-                guard await failsProbe(pass.provider) else { return }
-                tell(state.withLock { $0.board.blame(pass, at: .now) })
+                let isConfirmed = await failsProbe(pass.provider)
+                tell(state.withLock { $0.board.settleFailure(pass, isConfirmed: isConfirmed, at: .now) })
             }
         }
     }

@@ -1,4 +1,5 @@
 import LoopbackServer
+import Synchronization
 import Testing
 
 @testable import Providers
@@ -19,6 +20,9 @@ struct CallerIsolationTests {
             once.retryTime = .zero
             for _ in 0..<20 {
                 await #expect(throws: RoutingError.self) { try await router.complete(provoking, once) }
+                while router.state.withLock({ $0.board.gates[0].breaker.confirmation.pending > 0 }) {
+                    try await Task.sleep(for: .milliseconds(5))
+                }
                 #expect(router.trips.isEmpty)
             }
             let answer = try await router.complete(question, once)
