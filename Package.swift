@@ -286,7 +286,7 @@ let command: [Target] = [
         "CLI",
         imports: [
             "AdminAPI", "APICore", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON",
-            "Node",
+            "Node", "Threads",
             "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
             "Graph", "Patches", "WriteAheadLog", logging, protobuf, yams,
             .product(name: "NIOHTTP1", package: "swift-nio"),

@@ -30,7 +30,8 @@ struct Amas: AsyncParsableCommand {
             CommandGroup(
                 name: "Task and agent",
                 subcommands: [
-                    TaskCommand.self, AgentsCommand.self, WorkersCommand.self, QueuesCommand.self,
+                    TaskCommand.self, ChatCommand.self, ConversationsCommand.self, AgentsCommand.self,
+                    WorkersCommand.self, QueuesCommand.self,
                     DeadLettersCommand.self, UploadsCommand.self, SecretsCommand.self, KeyringCommand.self,
                     MCPCommand.self,
                 ]),
@@ -79,7 +80,9 @@ struct Amas: AsyncParsableCommand {
     /// The parser reflects on every command that it is given, which would double the start time of a tool process.
     private static var namedCommand: (any ParsableCommand.Type)? {
         guard !isToolProcess else { return WorkerCommand.self }
-        guard !CommandLine.arguments.contains(where: { $0.hasPrefix("--generate-completion-script") }) else { return nil }
+        guard !CommandLine.arguments.contains(where: { $0.hasPrefix("--generate-completion-script") }) else {
+            return nil
+        }
         return commands.first { $0.configuration.commandName == CommandLine.arguments.dropFirst().first }
     }
 

@@ -1,0 +1,77 @@
+import ArgumentParser
+import Egress
+import JSON
+import Node
+
+struct ConversationsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "conversations", abstract: "List, read and delete conversations.",
+        subcommands: [List.self, Get.self, History.self, Delete.self], defaultSubcommand: List.self)
+
+    struct Name: ParsableArguments {
+        @OptionGroup var owner: ConversationOwner
+        @Argument(help: "Agent ID.") var agent: String
+        @Argument(help: "The conversation's key.") var key: String
+
+        func path(_ suffix: String = "", query: [String] = []) -> String {
+            owner.path(agent: agent, key: key, suffix: suffix, query: query)
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the conversations that you may use.")
+        @OptionGroup var options: ClientOptions
+        @Option(help: "Only those of this agent.") var agent: String?
+
+        func run() async throws {
+            let path = "/api/v1/conversations" + (agent.map { "?agent=\($0.percentEncoded)" } ?? "")
+            let list = try await options.client().list(path, "conversations")
+            guard options.output == .table else { return TaskPrinting.printJSON(list) }
+            let rows = (list["conversations"]?.arrayValue ?? []).map { conversation in
+                ["agent", "key", "user", "team", "turns", "updated_at"].map { TaskPrinting.plain(conversation[$0]) }
+            }
+            Terminal.output(Terminal.table([["AGENT", "KEY", "USER", "TEAM", "TURNS", "LAST ACTIVITY"]] + rows))
+        }
+    }
+
+    struct Get: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Print a conversation with its state, as JSON.")
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var name: Name
+
+        func run() async throws {
+            TaskPrinting.printJSON(try await options.client().request(.get, name.path()).body)
+        }
+    }
+
+    struct History: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Print a conversation's history as lines of JSON.")
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var name: Name
+
+        func run() async throws {
+            let client = try options.client()
+            var start = 0
+            while true {
+                let page = try await client.request(.get, name.path("/history", query: ["start=\(start)"])).body
+                let items = page["items"]?.arrayValue ?? []
+                for item in items { Terminal.output(Terminal.printable(json: item.written())) }
+                start += items.count
+                guard !items.isEmpty, Double(start) < page["length"]?.numberValue ?? 0 else { return }
+            }
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Erase a conversation with its state, history and turns.",
+            discussion: "This cannot be undone. The next message to its key starts an empty conversation.")
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var name: Name
+
+        func run() async throws {
+            _ = try await options.client().request(.delete, name.path())
+            Terminal.error("deleted \(name.key)")
+        }
+    }
+}
