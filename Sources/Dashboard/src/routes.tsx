@@ -10,6 +10,8 @@ import { IntegrationPage } from "./pages/automation/IntegrationPage";
 import { Integrations } from "./pages/automation/Integrations";
 import { Rules } from "./pages/automation/Rules";
 import { Schedules } from "./pages/automation/Schedules";
+import { ConversationPage } from "./pages/conversations/ConversationPage";
+import { Conversations } from "./pages/conversations/Conversations";
 import { Errors } from "./pages/Errors";
 import { GraphPage } from "./pages/GraphPage";
 import { Inbox } from "./pages/Inbox";
@@ -52,6 +54,14 @@ export const sections: Array<Route & Section> = [
     permission: "task:read",
     render: () => <Tasks />,
     icon: "M9 6h11M9 12h11M9 18h11M4 6h1M4 12h1M4 18h1",
+  },
+  {
+    path: "/conversations",
+    group: "Work",
+    label: "Conversations",
+    permission: "task:read",
+    render: () => <Conversations />,
+    icon: "M4 5h16v11H10l-4 4v-4H4z",
   },
   {
     path: "/inbox",
@@ -180,6 +190,7 @@ const routes: Route[] = [
   { path: "/models", permission: ["analytics:read", "system:monitor"], render: () => <Models /> },
   { path: "/tasks/new", permission: "task:create", render: () => <NewTask /> },
   { path: "/tasks/*", permission: "task:read", render: (id) => <TaskPage key={id} id={id} /> },
+  { path: "/conversations/*", permission: "task:read", render: (id) => <ConversationPage key={id} agent={id} /> },
   { path: "/integrations/*", permission: "integration:read", render: (id) => <IntegrationPage key={id} id={id} /> },
   {
     path: "/integrations/-/deliveries/*",

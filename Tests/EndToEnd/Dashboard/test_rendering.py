@@ -91,7 +91,7 @@ def pages(cluster):
     ]
     others = ["system", "models", "graph", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
     others += ["access?tab=teams", "access?tab=held"]
-    others += ["mcp", "usage", "agents/-/new?runner=workers"]
+    others += ["mcp", "usage", "conversations", "agents/-/new?runner=workers"]
     yield dict.fromkeys(hostile, True) | dict.fromkeys(others, False)
     cluster.api("POST", "/agents/ai-providers/openai/breaker/reset")
     for task in requesting, leased:

@@ -147,7 +147,7 @@ def test_single_sign_on(page):
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
 CONTROLS |= {"New agent for workers", "Register a server"}
 AGENTS = ["Agents", "Workers", "MCP servers"]
-WORK = ["Overview", "Tasks", "Inbox", "Errors", *AGENTS, "Inputs", "Providers", "Usage", "Schedules"]
+WORK = ["Overview", "Tasks", "Conversations", "Inbox", "Errors", *AGENTS, "Inputs", "Providers", "Usage", "Schedules"]
 INSIGHT = ["Predictions", "Graph"]
 AUTOMATION = ["Integrations", "Rules"]
 

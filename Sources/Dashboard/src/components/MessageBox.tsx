@@ -1,16 +1,20 @@
 import { type KeyboardEvent, type ReactElement, useRef, useState } from "react";
-import { api } from "../../api/client";
-import { newIdempotencyKey } from "../../api/http";
-import type { Stream } from "../../api/stream";
-import { useAction } from "../../api/useAction";
-import { ErrorNotice } from "../../components/Feedback";
-import { Field, type FormValues, onSubmit } from "../../components/Form";
-import { parseExact, revealed } from "../../json";
+import { newIdempotencyKey } from "../api/http";
+import { useAction } from "../api/useAction";
+import { parseExact, revealed } from "../json";
+import { ErrorNotice } from "./Feedback";
+import { Field, type FormValues, onSubmit } from "./Form";
+
+export interface Message {
+  topic: string;
+  value: unknown;
+  /** As the user has typed it. */
+  text: string;
+}
 
 interface Props {
-  taskID: string;
-  topics: string[];
-  onSend: Stream["addSent"];
+  topics?: string[];
+  onSend: (message: Message, idempotencyKey: string) => Promise<void>;
 }
 
 function parsed(text: string): unknown {
@@ -27,7 +31,7 @@ function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>): void {
   event.currentTarget.form?.requestSubmit();
 }
 
-export function MessageBox({ taskID, topics, onSend }: Props): ReactElement {
+export function MessageBox({ topics, onSend }: Props): ReactElement {
   const [text, setText] = useState("");
   // Sending the same message again after a failure must not deliver it twice.
   const unconfirmed = useRef({ content: "", key: "" });
@@ -37,15 +41,7 @@ export function MessageBox({ taskID, topics, onSend }: Props): ReactElement {
     const body = { topic: values("topic"), value: values("json") ? parsed(text) : text };
     const content = JSON.stringify(body);
     if (unconfirmed.current.content !== content) unconfirmed.current = { content, key: newIdempotencyKey() };
-    const idempotencyKey = unconfirmed.current.key;
-    // The agent's reply can arrive before the response.
-    const withdraw = onSend(idempotencyKey, text);
-    try {
-      await api("POST /api/v1/tasks/{task_id}/messages", { path: { task_id: taskID }, body, idempotencyKey });
-    } catch (error) {
-      withdraw();
-      throw error;
-    }
+    await onSend({ ...body, text }, unconfirmed.current.key);
     unconfirmed.current.content = "";
     setText((current) => (current.startsWith(text) ? current.slice(text.length) : current));
   }
@@ -66,14 +62,16 @@ export function MessageBox({ taskID, topics, onSend }: Props): ReactElement {
         <button type="submit" className="primary" aria-disabled={action.isBusy}>
           Send
         </button>
-        <select name="topic" aria-label="Topic" required>
-          {topics.length > 1 && <option value="">Choose a topic</option>}
-          {topics.map((topic) => (
-            <option key={topic} value={topic}>
-              Topic: {revealed(topic)}
-            </option>
-          ))}
-        </select>
+        {topics && (
+          <select name="topic" aria-label="Topic" required>
+            {topics.length > 1 && <option value="">Choose a topic</option>}
+            {topics.map((topic) => (
+              <option key={topic} value={topic}>
+                Topic: {revealed(topic)}
+              </option>
+            ))}
+          </select>
+        )}
         <label className="check">
           <input type="checkbox" name="json" /> Send as JSON
         </label>

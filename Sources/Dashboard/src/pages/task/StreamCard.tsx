@@ -1,9 +1,10 @@
 import { Fragment, type ReactElement, useEffect, useLayoutEffect, useRef, useState } from "react";
+import { api } from "../../api/client";
 import { isFinished, type Progress, type Task, useTaskPermission } from "../../api/resources";
 import { type Block, useStream } from "../../api/stream";
 import { ErrorNotice } from "../../components/Feedback";
 import { Card } from "../../components/Layout";
-import { MessageBox } from "./MessageBox";
+import { type Message, MessageBox } from "../../components/MessageBox";
 
 interface Props {
   task: Task;
@@ -30,6 +31,17 @@ export function StreamCard({ task, progress, onChange }: Props): ReactElement | 
     if (blocks.length > 0) notify.current();
   }, [blocks]);
 
+  async function send({ text, ...body }: Message, idempotencyKey: string): Promise<void> {
+    // The agent's reply can arrive before the response.
+    const withdraw = addSent(idempotencyKey, text);
+    try {
+      await api("POST /api/v1/tasks/{task_id}/messages", { path: { task_id: task.task_id }, body, idempotencyKey });
+    } catch (cause) {
+      withdraw();
+      throw cause;
+    }
+  }
+
   const hasBox = maySend && topics.length > 0 && !isFinished(task.status);
   // The report has the final text of the agents that nodes run.
   const isInReport = task.status === "completed" && blocks.every(({ text }) => task.output?.includes(text.trim()));
@@ -39,7 +51,7 @@ export function StreamCard({ task, progress, onChange }: Props): ReactElement | 
       <div className="stack">
         {blocks.length > 0 && <Blocks blocks={blocks} namesSteps={(progress?.steps.length ?? 1) > 1} />}
         <ErrorNotice error={error} />
-        {hasBox && <MessageBox taskID={task.task_id} topics={topics} onSend={addSent} />}
+        {hasBox && <MessageBox topics={topics} onSend={send} />}
       </div>
     </Card>
   );

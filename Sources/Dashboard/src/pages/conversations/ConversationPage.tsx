@@ -1,0 +1,92 @@
+import type { ReactElement } from "react";
+import { api } from "../../api/client";
+import { useAccount } from "../../api/session";
+import { useResource } from "../../api/useResource";
+import { DialogButton } from "../../components/Dialog";
+import { Loaded } from "../../components/Feedback";
+import { Card, Page } from "../../components/Layout";
+import { MessageBox } from "../../components/MessageBox";
+import { Pager } from "../../components/Table";
+import { CodeBlock } from "../../components/Values";
+import { exactText, revealed } from "../../json";
+import { navigate, useLocation, withQuery } from "../../router";
+import { Turn } from "./Turn";
+
+const turnsPerPage = 20;
+
+export function ConversationPage({ agent }: { agent: string }): ReactElement {
+  const account = useAccount();
+  const { query } = useLocation();
+  const path = { agent_id: agent, key: query.get("key") ?? "" };
+  const owner = { team: query.get("team") ?? undefined, user: query.get("user") ?? undefined };
+  const before = query.get("before") ?? "";
+
+  const conversation = useResource(
+    `${query}`,
+    async () => {
+      const [{ state }, { turns }] = await Promise.all([
+        api("GET /api/v1/agents/{agent_id}/conversations/{key}", { path, query: owner }),
+        api("GET /api/v1/agents/{agent_id}/conversations/{key}/turns", {
+          path,
+          query: { ...owner, limit: turnsPerPage, before: Number(before) || undefined },
+        }),
+      ]);
+      return { state, turns: turns.reverse() };
+    },
+    { pollSeconds: 2 },
+  );
+
+  async function send(value: unknown, idempotencyKey: string): Promise<void> {
+    await api("POST /api/v1/agents/{agent_id}/conversations/{key}/messages", {
+      path,
+      query: owner,
+      body: { value },
+      idempotencyKey,
+    });
+    if (before) navigate(withQuery({ before: "" }));
+  }
+
+  async function erase(): Promise<string> {
+    await api("DELETE /api/v1/agents/{agent_id}/conversations/{key}", { path, query: owner });
+    navigate("/conversations", { replace: true });
+    return "The conversation is deleted.";
+  }
+
+  const oldest = conversation.data?.turns[0]?.number ?? 1;
+  return (
+    <Page
+      title={revealed(path.key)}
+      subtitle={[agent, owner.team ? `Team ${owner.team}` : owner.user].filter(Boolean).join(" · ")}
+      actions={
+        account.may("task:delete") && (
+          <DialogButton label="Delete" title="Delete this conversation?" isDestructive onConfirm={erase}>
+            <p>Its state, history and turns are deleted for good.</p>
+          </DialogButton>
+        )
+      }
+    >
+      <Loaded resource={conversation}>
+        {({ state, turns }) => (
+          <>
+            <Card title="Turns">
+              <div className="stack">
+                <Pager
+                  cursor={before}
+                  next={oldest > 1 ? `${oldest}` : null}
+                  onChange={(number) => navigate(withQuery({ before: number }))}
+                />
+                {turns.map((turn) => (
+                  <Turn key={turn.task_id} turn={turn} />
+                ))}
+                {account.may("task:create") && <MessageBox onSend={({ value }, key) => send(value, key)} />}
+              </div>
+            </Card>
+            <Card title="State">
+              <CodeBlock label="state" text={exactText(state ?? {})} />
+            </Card>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,60 @@
+import { type ReactElement, useEffect, useState } from "react";
+import { read } from "../../api/client";
+import { isFinished, outcomeText, type Task } from "../../api/resources";
+import { useStream } from "../../api/stream";
+import { useResource } from "../../api/useResource";
+import { ErrorNotice } from "../../components/Feedback";
+import { Badge, Time } from "../../components/Values";
+import { dollars } from "../../format";
+import { exactText } from "../../json";
+import { Link, taskPath } from "../../router";
+
+interface Props {
+  turn: { number: number; task_id: string; sender: string; message: unknown; created_at: string };
+}
+
+function textOf(value: unknown): string {
+  return typeof value === "string" ? value : exactText(value);
+}
+
+function resultOf(task: Task | undefined): unknown {
+  return task?.status === "completed" ? Object.values(task.agent_results)[0]?.data : undefined;
+}
+
+function costOf({ execution_metadata: { cost_usd, children_cost_usd } }: Task): number {
+  return (cost_usd ?? 0) + (children_cost_usd ?? 0);
+}
+
+/** A message and its reply: the turn's result, or else what it has emitted. */
+export function Turn({ turn: { number, task_id, sender, message, created_at } }: Props): ReactElement {
+  const [isRunning, setRunning] = useState(false);
+  const { data: task, error } = useResource(task_id, () => read("GET /api/v1/tasks/{task_id}", { path: { task_id } }), {
+    pollSeconds: isRunning ? 1 : undefined,
+  });
+  useEffect(() => setRunning(task !== undefined && !isFinished(task.status)), [task]);
+  const result = resultOf(task) ?? undefined;
+  // A browser has few connections, so queued turns take none.
+  const showsStream = result === undefined && task?.status !== "pending";
+  const { blocks } = useStream(task_id, showsStream ? task?.execution_metadata.attempt : undefined);
+  return (
+    <article className="turn" aria-label={`Turn ${number}`}>
+      <p className="emitted-sent">{textOf(message)}</p>
+      {result !== undefined && <p>{textOf(result)}</p>}
+      {showsStream &&
+        blocks.map(({ key, kind, text }) => (
+          <p key={key} className={`emitted-${kind}`}>
+            {text}
+          </p>
+        ))}
+      {task?.status === "failed" && <p className="error">{outcomeText(task)}</p>}
+      <ErrorNotice error={error} />
+      <p className="row muted small">
+        {task && task.status !== "completed" && <Badge status={task.status} />}
+        <span>Sent by {sender}</span>
+        <Time value={created_at} />
+        {task && <span>{dollars(costOf(task))}</span>}
+        <Link to={taskPath(task_id)}>Journal</Link>
+      </p>
+    </article>
+  );
+}
