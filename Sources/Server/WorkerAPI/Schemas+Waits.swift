@@ -31,13 +31,20 @@ extension Schemas {
             "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
             "topics": boundedList(of: topic, 0...Limits.version1.topicsPerWait),
             "children": boundedList(of: childID, 0...Limits.version1.childrenPerTask), "any": boolean,
-            "seconds": waitSeconds, "until": time, "take": boolean,
+            "seconds": waitSeconds, "until": time, "take": boolean, "approval": awaitedApproval,
         ])
+
+    private static let awaitedApproval: JSONValue = object(
+        ["name": checkpointName, "subject": text(1...Limits.version1.messageBytes), "details": ["type": "object"]],
+        required: ["name"], isClosed: true)
 
     private static let waitOutcome: JSONValue = nullable(
         record(
-            ["kind": word(["message", "children", "timeout", "cancelled"])],
-            optional: ["topic": string, "value": anything, "sent_by": string, "task_id": string]))
+            ["kind": word(["message", "children", "timeout", "cancelled", "approval"])],
+            optional: [
+                "topic": string, "value": anything, "sent_by": string, "task_id": string, "approved": boolean,
+                "decided_by": string, "reason": string,
+            ]))
 
     private static let workSpawn: JSONValue = underLease(
         [

@@ -82,7 +82,7 @@ extension Schemas {
         [
             "lease": lease, "name": checkpointName, "value": anything, "error": ["type": "object"],
             "pending": ["const": true], "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
-            "ended": leaseSeconds, "tool": checkpointName,
+            "ended": leaseSeconds, "tool": checkpointName, "cancel_child": text(1...Limits.version1.identifierBytes),
         ], required: ["lease", "name"], isClosed: true,
         others: ["oneOf": [["required": ["value"]], ["required": ["error"]], ["required": ["pending"]]]])
 

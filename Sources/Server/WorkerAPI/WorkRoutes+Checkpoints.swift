@@ -23,7 +23,7 @@ extension WorkRoutes {
     func checkpoint(_ call: Call) async throws(Problem) -> Answer { try await checkpoint(call, isBatched: false) }
 
     func checkpoint(_ call: Call, isBatched: Bool) async throws(Problem) -> Answer {
-        let known = ["lease", "name", "value", "error", "pending", "call", "started", "ended", "tool"]
+        let known = ["lease", "name", "value", "error", "pending", "call", "started", "ended", "tool", "cancel_child"]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value", "error"])
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
@@ -32,9 +32,16 @@ extension WorkRoutes {
         var details = Self.details(of: body, &fields)
         let times = (started: fields.secondsOfLease("started"), ended: fields.secondsOfLease("ended"))
         let tool = fields.text("tool", 1...Limits.version1.checkpointNameBytes)
+        let child = fields.text("cancel_child", 1...Limits.version1.identifierBytes)
+        if child != nil, details.contentCode != .value { fields.refuse("cancel_child", "needs a value") }
         try fields.check()
         let step = try await lease(text, call)
         let job = step.job
+        if let child {
+            try cluster.state.require(version: ClusterState.agentControlSince, for: "cancel_child")
+            try await Problem.reporting { try await step.requireChild(child) }
+            command.cancelledChild = child
+        }
         // Protocol 1 returns the stored value, so a small batch could have a huge response.
         if isBatched { try await Problem.reporting { try step.requireProtocolTwo(for: "a checkpoint in a batch") } }
         let content = (body["value"] ?? body["error"]).map { call.body[$0.range] } ?? []

@@ -6,6 +6,7 @@ import JSON
 import Orchestration
 import SwiftProtobuf
 import Telemetry
+import TextEncoding
 import Workers
 
 extension WorkRoutes {
@@ -15,14 +16,21 @@ extension WorkRoutes {
 
     /// `POST /api/v1/work/wait`
     func wait(_ call: Call) async throws(Problem) -> Answer {
-        let known = ["lease", "name", "call", "started", "topics", "children", "any", "seconds", "until", "take"]
-        var fields = try fields(of: call, known: known)
+        let known = [
+            "lease", "name", "call", "started", "topics", "children", "any", "seconds", "until", "take", "approval",
+        ]
+        let body = try JSONNode.object(call.body, fields: known, limits)
+        var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
-        var command = waitCommand(&fields)
+        var command = waitCommand(&fields, isForApproval: body["approval"] != nil)
         let started = fields.secondsOfLease("started")
         try fields.check()
+        if let approval = body["approval"] { try add(approval, to: &command, call) }
         let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
         let step = try await lease(text, call)
+        if command.wait.hasApproval {
+            try cluster.state.require(version: ClusterState.agentControlSince, for: "a wait for an approval")
+        }
         command.holder = step.token.holder
         command.startedWall = started.map(step.job.wall) ?? 0
         let current = try await Problem.reporting { try await wait(for: command, of: step, until: deadline) }
@@ -48,7 +56,9 @@ extension WorkRoutes {
         try await step.refuseDeadlock(waitingFor: command.wait.children)
         while true {
             var current = try step.status(ofWait: command.name, at: wallTime)
-            if current.isPending, !current.row.hasWait || current.isReady && command.takesOutcome {
+            if current.isPending,
+                !current.row.hasWait || current.needsRequest || current.isReady && command.takesOutcome
+            {
                 try await step.propose(.waitRequested(command))
                 current = try step.status(ofWait: command.name, at: wallTime)
             }
@@ -73,7 +83,26 @@ extension WorkRoutes {
         return hasWaited == true
     }
 
-    private func waitCommand(_ fields: inout BodyFields) -> WaitRequested {
+    private func add(_ approval: JSONNode, to command: inout WaitRequested, _ call: Call) throws(Problem) {
+        guard command.wait.topics.isEmpty, command.wait.children.isEmpty else {
+            throw .invalid("approval", "cannot be combined with topics or children; use a wait for each")
+        }
+        let bounds = Limits.version1
+        var fields = try approval.fields(["name", "subject", "details"], at: "approval")
+        let name = fields.requiredText("name", 1...bounds.checkpointNameBytes)
+        let subject = fields.text("subject", 1...bounds.messageBytes) ?? name
+        try fields.check(within: "approval")
+        command.wait.approval.name = name
+        command.subject = redact(subject).cut(toBytes: bounds.messageBytes)
+        command.details = Payload(bytes: "{}".utf8)
+        guard let details = approval["details"] else { return }
+        guard case .object = details.value else {
+            throw .invalid("approval.details", "must be an object, not \(details.typeName)")
+        }
+        command.details = Payload(bytes: Array(call.body[details.range]))
+    }
+
+    private func waitCommand(_ fields: inout BodyFields, isForApproval: Bool) -> WaitRequested {
         let bounds = Limits.version1
         var command = WaitRequested()
         command.name = fields.requiredText("name", 1...bounds.checkpointNameBytes)
@@ -95,7 +124,9 @@ extension WorkRoutes {
                 fields.refuse("until", "must be an RFC 3339 time within 366 days, such as 2030-01-02T03:04:05Z")
             }
             if command.hasTimeoutMilliseconds { fields.refuse("until", "cannot be combined with seconds") }
-        } else if !command.hasTimeoutMilliseconds, command.wait.topics.isEmpty, command.wait.children.isEmpty {
+        } else if !isForApproval, !command.hasTimeoutMilliseconds, command.wait.topics.isEmpty,
+            command.wait.children.isEmpty
+        {
             fields.refuse("topics", "give at least one of topics, children, seconds and until")
         }
         return command

@@ -59,6 +59,10 @@ struct FuzzTests {
             }
             let hasVersions = cluster.state.supportsWorkerVersions
             if hasVersions, random.chance(15) { try cluster.propose(generator.versionCommand(cluster.state)) }
+            if hasVersions, random.chance(30) {
+                try cluster.request(generator.controlCommand(cluster.state))
+                Invariants.check(cluster.state, "AMAS_FUZZ_SEED=\(seed) before step \(step)")
+            }
             let state = cluster.state
             let job = Array(state.leasedJobs).randomElement(using: &random)
             let live = state.tasks(tenant: "default", limit: .max) { !$0.status.isTerminal }.tasks
@@ -70,6 +74,10 @@ struct FuzzTests {
                     generator.addWorkerFields(to: &spec)
                     spec.steps[0].agent = random.chance(50) ? "careful" : "plain"
                     spec.budgetMicroUsd = 50
+                    if hasVersions, random.chance(30) {
+                        spec.deadlineMilliseconds = 30_000
+                        spec.cancelsAtDeadline = true
+                    }
                 }
             case 0..<30: try cluster.request(generator.workerCommand(state))
             case 30..<40:

@@ -24,7 +24,7 @@ final class AwaitedApprovals: Sendable {
     /// Names what waits already: its events may be older than the subscription.
     func look() async {
         let progress = await progress()
-        for line in sentences(in: progress, besides: named.withLock { $0 }) { Terminal.error(line) }
+        for line in sentences(in: progress, onlyNew: true) { Terminal.error(line) }
         noteMissingWorker(in: progress)
     }
 
@@ -39,7 +39,7 @@ final class AwaitedApprovals: Sendable {
     /// What to do for each step that awaits approval, or else what the task waits for.
     func sentences() async -> [String] {
         let progress = await progress()
-        let approvals = sentences(in: progress, besides: [])
+        let approvals = sentences(in: progress, onlyNew: false)
         return approvals.isEmpty ? Self.reason(in: progress).map { [$0] } ?? [] : approvals
     }
 
@@ -52,29 +52,40 @@ final class AwaitedApprovals: Sendable {
         progress?["waiting"]?["message"]?.stringValue
     }
 
-    private func sentences(in progress: JSONValue?, besides known: Set<String>) -> [String] {
-        let steps = (progress?["steps"]?.arrayValue ?? []).filter { $0["approval"]?["state"]?.stringValue == "awaited" }
-            .filter { !known.contains(TaskPrinting.plain($0["id"])) }
-        let names = steps.map { TaskPrinting.plain($0["id"]) }
-        named.withLock { $0.formUnion(names) }
-        return zip(names, steps).map { name, step in Self.intention(name, step) + sentence(name, request: step["approval"]?["request"]?.stringValue) }
+    private func sentences(in progress: JSONValue?, onlyNew: Bool) -> [String] {
+        var lines: [String] = []
+        for step in progress?["steps"]?.arrayValue ?? [] {
+            let name = TaskPrinting.plain(step["id"])
+            // A node of an earlier release has only `approval`.
+            let approvals: [JSONValue] = step["open_approvals"]?.arrayValue ?? [step["approval"] ?? .null]
+            for approval in approvals where approval["state"]?.stringValue == "awaited" {
+                let request = approval["request"]?.stringValue
+                let key = request.map { "\(name) \($0) \(TaskPrinting.plain(approval["asked_at"]))" } ?? name
+                let isNew = named.withLock { $0.insert(key).inserted }
+                guard isNew || !onlyNew else { continue }
+                lines.append(Self.intention(name, step, approval) + sentence(name, request: request))
+            }
+        }
+        return lines
     }
 
     /// A line that says what the step is to do, where its plan says more than the task.
-    private static func intention(_ name: String, _ step: JSONValue) -> String {
-        guard let parameters = step["approval"]?["parameters"], parameters != .null,
+    private static func intention(_ name: String, _ step: JSONValue, _ approval: JSONValue) -> String {
+        guard let parameters = approval["parameters"], parameters != .null,
             let json = try? AgentJSON.encode(parameters)
         else { return "" }
-        if step["approval"]?["request"] == "propose_patch", var details = parameters.objectValue,
+        if approval["request"] == "propose_patch", var details = parameters.objectValue,
             let patch = details.removeValue(forKey: "patch")?.stringValue
         {
             let rest = String(decoding: JSONValue(members: details).written(), as: UTF8.self)
-            return "step \(name) requests: \(TaskPrinting.plain(step["approval"]?["subject"])), with \(rest)\n\(patch)\n"
+            return "step \(name) requests: \(TaskPrinting.plain(approval["subject"])), with \(rest)\n\(patch)\n"
         }
         let text = String(decoding: json, as: UTF8.self)
         let shown = text.cut(toBytes: intentionBytes)
-        let isRequest = step["approval"]?["request"]?.stringValue != nil
-        let action = isRequest ? "requests: \(TaskPrinting.plain(step["approval"]?["subject"]))," : "will run \(TaskPrinting.plain(step["agent"]))"
+        let isRequest = approval["request"]?.stringValue != nil
+        let action =
+            isRequest
+            ? "requests: \(TaskPrinting.plain(approval["subject"]))," : "will run \(TaskPrinting.plain(step["agent"]))"
         return "step \(name) \(action) with \(shown)\(shown == text ? "" : "…")\n"
     }
 
@@ -93,8 +104,9 @@ final class AwaitedApprovals: Sendable {
     }
 
     private func sentence(_ step: String, request: String? = nil) -> String {
-        let isPlain = request?.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-#".contains($0)) } == true
-        let option = isPlain ? " --request=\(request ?? "")" : ""
+        let isPlain = request?.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-#@".contains($0)) } == true
+        let quoted = request.map { isPlain ? $0 : "'" + $0.replacing("'", with: #"'\''"#) + "'" }
+        let option = quoted.map { " --request=\($0)" } ?? ""
         return "step \(step) is awaiting approval or rejection: amas task approve \(taskID)\(option)"
     }
 }

@@ -36,6 +36,8 @@ struct NewTask: ParsableArguments {
     var priority: Int?
     @Option(name: .long, help: .duration("The task fails if it has not finished within this time."))
     var deadline: TimeSpan?
+    @Option(name: .long, help: "At the deadline: fail (default), or cancel so that agents can compensate.")
+    var onDeadline: String?
     @Option(name: .long, help: "Maximum number of attempts.")
     var maxAttempts: Int?
     @Option(name: .customLong("budget-usd"), help: "Budget for model calls, in US dollars.", transform: Double.dollars)
@@ -83,6 +85,7 @@ struct NewTask: ParsableArguments {
         if !dependencies.isEmpty { members["depends_on"] = .array(dependencies.map(JSONValue.string)) }
         members["priority"] = priority.map { JSONValue.integer(Int64($0)) }
         members["deadline_seconds"] = deadline.map { .number($0.seconds) }
+        members["on_deadline"] = onDeadline.map(JSONValue.string)
         members["max_attempts"] = maxAttempts.map { JSONValue.integer(Int64($0)) }
         members["budget_usd"] = budget.map(JSONValue.number)
         members["on_budget"] = onBudget.map(JSONValue.string)

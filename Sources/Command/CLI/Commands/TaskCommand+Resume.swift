@@ -24,6 +24,11 @@ extension TaskCommand {
         var workerVersion: String?
         @Option(help: "New total budget for model calls, in US dollars.", transform: Double.dollars)
         var budgetUsd: Double?
+        @Option(
+            help: ArgumentHelp(
+                "Drop this message; amas task messages lists them. If it was received, the checkpoints after it are discarded. Repeatable.",
+                valueName: "id"))
+        var dropMessage: [String] = []
         @Flag(help: "Only dead letters.") var deadLetters = false
         @OptionGroup var failures: FailureOptions
         @Option(help: "Only selected tasks of this type.") var type: String?
@@ -37,6 +42,7 @@ extension TaskCommand {
             if !ids.isEmpty, selects || type != nil {
                 throw ValidationError("give either task IDs or options that select tasks, not both")
             }
+            if !dropMessage.isEmpty, ids.count != 1 { throw ValidationError("--drop-message needs one task ID") }
             if step != nil, from == nil { throw ValidationError("--step needs --from") }
         }
 
@@ -100,6 +106,7 @@ extension TaskCommand {
         private func resume(_ id: String, _ client: ClusterClient) async throws(CommandFailure) {
             var body: [String: JSONValue] = [:]
             if let budgetUsd { body["budget_usd"] = .number(budgetUsd) }
+            if !dropMessage.isEmpty { body["drop_messages"] = .array(dropMessage.map(JSONValue.string)) }
             if let from { body["from"] = .string(from) }
             if let step { body["step"] = .string(step) }
             if let workerVersion { body["version"] = .string(workerVersion) }

@@ -10,7 +10,7 @@ struct TaskCommand: ParsableCommand {
         subcommands: [
             Submit.self, Batch.self, Get.self, WorkerData.self, Watch.self, Explain.self, Logs.self, List.self,
             Errors.self, Resume.self, Execute.self, Approve.self, Reject.self, Cancel.self, Delete.self, Feedback.self,
-            Findings.self, Stream.self, Send.self, Children.self, Move.self, Export.self,
+            Findings.self, Stream.self, Send.self, Messages.self, Children.self, Move.self, Export.self,
         ])
 
     struct Execute: AsyncParsableCommand {
@@ -98,7 +98,7 @@ struct TaskCommand: ParsableCommand {
         @Argument(help: "Task ID.") var id: String
         @Option(help: "Step ID. Optional if only one step is awaiting approval.") var step: String?
         @Option(help: "Reason, visible to other users.") var reason: String?
-        @Option(help: "Decide only if the step awaits this request.") var request: String?
+        @Option(help: "The request to decide. Required if several are open.") var request: String?
         @Flag(help: "If no step awaits approval yet, wait for one, up to --timeout.") var wait = false
         @OptionGroup var options: ClientOptions
 

@@ -83,6 +83,7 @@ struct JournalRows {
 
     private func wait(_ entry: Entry) -> [TimelineRow] {
         var conditions: [String] = []
+        if !entry["approval"].isEmpty { conditions.append("for the approval \(entry["approval"])") }
         if !entry["topics"].isEmpty { conditions.append("for a message on \(entry["topics"])") }
         if entry["children"] != "0" { conditions.append("for children (\(entry["children"]))") }
         if !entry["until"].isEmpty { conditions.append("until \(entry["until"])") }

@@ -40,7 +40,8 @@ public struct AuditLine: Sendable {
         return text
     }
 
-    private static func append(_ name: String, _ value: String, to text: inout String) {
+    /// Appends a comma and a string member of a JSON object.
+    static func append(_ name: String, _ value: String, to text: inout String) {
         text += ",\""
         text += name
         text += "\":\""

@@ -35,7 +35,32 @@ extension ClusterState {
         return .task(key, Revision(rawValue: record.revision))
     }
 
+    /// Does nothing to the task of another parent. The parent's record must have been written.
+    mutating func cancel(child id: String, of parent: TaskKey) {
+        guard let key = TaskKey(tenant: parent.tenant, id: id), var record = tables.tasks[key],
+            record.ancestors(of: key).first == parent
+        else { return }
+        switch record.status {
+        case .completed, .failed: cancelDescendants(of: key)
+        case .cancelling, .cancelled: break
+        case .pending, .assigned, .executing, .waitingApproval:
+            record.cancelledBy = "(parent)"
+            record.cancelReason = "its parent \(parent.id) cancelled it"
+            cancel(&record, at: key)
+        }
+    }
+
+    /// A task that is compensating already keeps the rest of its grace period.
+    mutating func cancelAtDeadline(_ record: inout TaskRecord, at key: TaskKey) {
+        record.deadlineAt = 0
+        guard record.status != .cancelling else { return putTask(record, at: key) }
+        record.cancelledBy = "(deadline)"
+        record.cancelReason = "its deadline has passed"
+        cancel(&record, at: key)
+    }
+
     mutating func cancel(_ record: inout TaskRecord, at key: TaskKey) {
+        withdrawRequests(key, &record)
         cancelDescendants(of: key)
         if beginCompensation(&record, at: key) { return }
         guard record.isOnNode else {

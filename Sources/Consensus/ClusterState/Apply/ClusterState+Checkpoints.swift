@@ -28,6 +28,7 @@ extension ClusterState {
             if let rejection = makeRoom(for: command.value, fileBytes: fileBytes, isNew: known == nil, key, &record) {
                 return .rejected(rejection)
             }
+            withdrawRequests(key, &record) { $0.isOfWait(command.name, step: command.holder.step) }
             var checkpoint = CheckpointRecord()
             checkpoint.value = keep(command.value)
             // An interrupted wait keeps its timeout, in case that a later attempt forgets the error.
@@ -51,6 +52,7 @@ extension ClusterState {
                 forgiveDeaths(&record)
             }
             putTask(record, at: key)
+            if !command.cancelledChild.isEmpty { cancel(child: command.cancelledChild, of: key) }
             return .done(count: 1)
         }
     }
@@ -207,6 +209,7 @@ extension ClusterState {
         pending.details.call = known.details.call
         if known.hasWait, known.wait.outcomeCode == .undecided {
             pending.wait = known.wait
+            if isResuming, known.wait.hasApproval { pending.wait.approval.clearDecision() }
             pending.details.startedWall = known.details.startedWall
         }
         putCheckpoint(pending, at: place, of: &record)

@@ -63,6 +63,26 @@ extension ClusterState {
         append(event, result: result)
     }
 
+    /// - Parameter decision: nil for a request that has just been opened.
+    mutating func emit(
+        approvalWait request: ApprovalRecord, decision: ApprovalDecision?, _ key: TaskKey, _ record: TaskRecord
+    ) {
+        let spec = spec(of: key)
+        var event = event(.approvalRequired, key, record, spec)
+        event.attempt = request.attempt
+        event.stepNumber = request.step + 1
+        event.stepID = spec.steps[Int(request.step)].id
+        event.agent = spec.steps[Int(request.step)].agent
+        event.request = request.request
+        event.summary = decision?.reason ?? request.subject
+        if let decision {
+            event.kind = decision.code == .approved ? .approvalGiven : .approvalClosed
+            event.decisionCode = decision.code
+            event.decidedBy = decision.decidedBy
+        }
+        append(event)
+    }
+
     func terminalEvent(_ key: TaskKey, _ record: TaskRecord) -> EventRecord {
         let kind: EventKind
         switch record.status {

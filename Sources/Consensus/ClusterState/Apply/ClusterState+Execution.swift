@@ -205,6 +205,7 @@ extension ClusterState {
         add(command.usage, to: &record)
         recordExample(step, ordinal: command.step, key, record, spec)
         if status.isSettled { record.approvals.removeAll { $0.step == command.step && $0.code == .awaited } }
+        if status.isSettled { withdrawRequests(key, &record) { $0.step == command.step } }
         // The journal shows a worker's checkpoints, and a resume needs those of any step that has failed.
         let isKept = keepsJournal && (status == .failed || !spec.steps[Int(command.step)].queue.isEmpty)
         if status.isSettled, !isKept { removeCheckpoints(of: key, step: command.step, &record) }

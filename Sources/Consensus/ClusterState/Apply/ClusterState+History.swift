@@ -88,6 +88,7 @@ extension ClusterState {
     /// Decides what a task that finishes keeps of its checkpoints.
     mutating func closeJournal(of key: TaskKey, _ record: inout TaskRecord, as status: TaskStatus) {
         guard keepsJournal else { return removeCheckpoints(of: key, &record) }
+        withdrawRequests(key, &record)
         for approval in record.approvals where approval.code == .awaited {
             noteApproval(approval, key, &record, spec(of: key))
         }
@@ -124,8 +125,10 @@ extension ClusterState {
         row.note.actor = approval.decidedBy
         row.note.subject = approval.subject
         row.note.message = approval.reason
-        if let request = checkpoint(approval.request, of: key, step: approval.step, isApproval: true) {
-            row.value = request.value
+        if let value = details(of: approval, in: key) { row.value = value }
+        if !approval.waitName.isEmpty {
+            row.attempt = approval.attempt
+            row.note.isOfApprovalWait = true
         }
         return row
     }
@@ -134,7 +137,7 @@ extension ClusterState {
     public func openNotes(of task: TaskView) -> [CheckpointRecord] {
         guard !task.status.isTerminal else { return [] }
         let attempts = task.record.jobs.filter(\.hasLease).map { CheckpointRecord(attemptOf: $0) }
-        let awaited = task.record.approvals.filter { $0.code == .awaited }
+        let awaited = task.record.openApprovals
         return attempts + awaited.map { row(of: $0, task.key, task.record, task.spec) }
     }
 }

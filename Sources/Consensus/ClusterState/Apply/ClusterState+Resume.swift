@@ -14,7 +14,11 @@ extension ClusterState {
         guard WorkerVersion.isValidOrEmpty(resumption.version) else { return .invalid(field: "version") }
         guard resumption.budgetMicroUsd == 0 || resumption.budgetMicroUsd > budgetHolder(of: key, record, spec).spent
         else { return .invalid(field: "budget_usd") }
-        guard isLive, !record.hasRestore, !resumption.from.isEmpty else { return nil }
+        let dropped = resumption.droppedMessages
+        guard dropped.count <= limits.droppedMessagesPerResume else { return .invalid(field: "drop_messages") }
+        guard isLive, !record.hasRestore else { return nil }
+        guard rows(ofMessages: dropped, key).count == dropped.count else { return .invalid(field: "drop_messages") }
+        guard !resumption.from.isEmpty else { return nil }
         return firstDiscarded(by: resumption, key, record) == nil ? .invalid(field: "from") : nil
     }
 
@@ -49,9 +53,15 @@ extension ClusterState {
             }
         }
         if supportsWorkerVersions { bindAtResume(to: request.resumption.version, key, &record) }
-        let discarded = discarded(by: request.resumption, key, record)
+        let dropped = request.resumption.droppedMessages
+        var discarded = OrderedSet<CheckpointKey>()
+        for start in [request.resumption] + resumptions(beforeMessages: dropped, key) {
+            let rows = self.discarded(by: start, key, record)
+            for row in rows { discarded.insert(row) }
+        }
         for row in discarded { discardContent(at: row, of: &record, isResuming: true) }
-        if !discarded.isEmpty { reviewStreamParts(.keptPart, ofStep: request.resumption.step, key, &record) }
+        for step in Set(discarded.map(\.step)).sorted() { reviewStreamParts(.keptPart, ofStep: step, key, &record) }
+        drop(messages: dropped, by: request.requestedBy, key, &record)
         var row = CheckpointRecord()
         row.note.code = .resumed
         row.note.step = request.resumption.step

@@ -45,7 +45,7 @@ extension ClusterState {
         if needsNode(key, record, spec) {
             (record.status, record.routeCode) = (.pending, .node)
         } else if record.jobs.isEmpty,
-            record.suspensions.isEmpty || record.approvals.contains(where: { $0.code == .awaited })
+            record.suspensions.isEmpty || !record.openApprovals.isEmpty
         {
             (record.status, record.routeCode) = (.waitingApproval, .node)
         } else {

@@ -31,6 +31,9 @@ extension ClusterState {
     private mutating func fire(_ timer: Timers.Timer) {
         let before = indexes.timers.count
         switch timer {
+        case .deadline(let key) where spec(of: key).cancelsAtDeadline:
+            var record = task(of: timer, key)
+            cancelAtDeadline(&record, at: key)
         case .deadline(let key):
             var record = task(of: timer, key)
             if record.isOnNode { announceRelease(of: key, record) }

@@ -107,6 +107,8 @@ extension ClusterState {
     public static let confirmedRestartSince: UInt32 = 13
     /// A command can identify its cost, so that the node's next boot can repeat it.
     public static let bookingsSince: UInt32 = 13
+    /// Approval waits, cancellations by a parent or a deadline, and resumes that drop messages.
+    public static let agentControlSince: UInt32 = 13
     /// A reassigned task also belongs to its new user, and its callback can be accepted.
     public static let assigneesSince: UInt32 = 13
     /// A finished task keeps its journal until it is evicted, and nodes report their own writes to PostgreSQL.

@@ -84,6 +84,22 @@ extension ClusterState {
         guard let step = spec.steps.firstIndex(where: { Bytes.equal($0.id, command.stepID) }) else {
             return .rejected(.unknownStep)
         }
+        if record.approvalWaits.contains(where: { $0.step == step }) {
+            let named = record.openApprovals.filter {
+                $0.step == step && (command.request.isEmpty || Bytes.equal(command.request, $0.requestID))
+            }
+            guard let request = named.first else { return .rejected(.stale) }
+            guard named.count == 1 || !command.request.isEmpty else { return .rejected(.invalid(field: "request")) }
+            if !request.waitName.isEmpty {
+                guard !isOverdue(request) else { return .rejected(.wrongState(record.status)) }
+                guard command.budgetMicroUsd == 0 else { return .rejected(.invalid(field: "budget_usd")) }
+                if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
+                decide(approvalWait: request, by: command, key, &record)
+                putTask(record, at: key)
+                remember(idempotency, key, currentRevision)
+                return .task(key, currentRevision)
+            }
+        }
         guard !record.status.isTerminal, record.status != .cancelling,
             let place = record.approvals.firstIndex(where: { $0.step == step && $0.code == .awaited })
         else { return .rejected(.wrongState(record.status)) }
@@ -135,6 +151,7 @@ extension ClusterState {
         let stepKey = rowKey(ofStep: ordinal, key, record, spec)
         var step = spec.steps[Int(ordinal)].queue.isEmpty ? StepRecord() : tables.steps[stepKey] ?? StepRecord()
         if !keepsJournal { removeCheckpoints(of: key, step: ordinal, &record) }
+        withdrawRequests(key, &record) { $0.step == ordinal }
         step.status = .failed
         if step.startedWall == 0 { step.startedWall = entry.wallTime }
         step.completedWall = entry.wallTime

@@ -15,15 +15,28 @@ extension ClusterState {
         if let known, known.details.contentCode != .pending { return .done(count: 0) }
         var row = known ?? CheckpointRecord()
         row.isDiscarded = false
+        if row.hasWait, row.wait.hasApproval != command.wait.hasApproval { return .rejected(.invalid(field: "name")) }
+        let needsRequest =
+            command.wait.hasApproval && !row.wait.approval.hasDecision
+            && !record.hasOpenRequest(forWait: command.name, step: place.step)
+        if needsRequest, record.approvalWaits.count >= limits.openApprovalsPerTask {
+            return .rejected(.invalid(field: "open_approvals"))
+        }
         if !row.hasWait {
             row = pendingRow(for: command)
             guard record.checkpointBytes + row.wait.byteCount <= limits.checkpointBytesPerTask else {
                 return .rejected(.tooLarge(limitBytes: limits.checkpointBytesPerTask))
             }
-            if let rejection = makeRoom(for: Payload(), fileBytes: 0, isNew: known == nil, key, &record) {
+            if let rejection = makeRoom(for: command.details, fileBytes: 0, isNew: known == nil, key, &record) {
                 return .rejected(rejection)
             }
             stamp(&row, ofStep: place.step, key, &record, spec(of: key))
+        } else if needsRequest, let rejection = makeRoom(for: command.details, fileBytes: 0, isNew: false, key, &record)
+        {
+            return .rejected(rejection)
+        }
+        if needsRequest, self.outcome(of: row.wait, key, record, atWall: entry.wallTime) == nil {
+            openRequest(for: command, in: &row, key, &record)
         }
         let outcome = command.takesOutcome ? outcome(of: row.wait, key, record, atWall: entry.wallTime) : nil
         if let outcome {
@@ -35,9 +48,11 @@ extension ClusterState {
             // A conversation that stays with its worker gets new attempts for each turn, as a suspended one does.
             if row.hasMessage { record.jobs[job].failures = 0 }
         }
+        record.jobs[job].needsProtocolTwo = true
+        // A worker can take a timeout before its timer has fired.
+        if row.wait.hasApproval, outcome != nil { timeOutRequests(key, &record) }
         putCheckpoint(row, at: rowKey, of: &record)
         if case .message(let delivered, _)? = outcome { removeCheckpoint(delivered, of: &record) }
-        record.jobs[job].needsProtocolTwo = true
         putTask(record, at: key)
         return .done(count: outcome == nil ? 0 : 1)
     }
@@ -47,7 +62,7 @@ extension ClusterState {
         if !(1...limits.checkpointNameBytes).contains(command.name.utf8.count) { return "name" }
         if command.call.utf8.count > limits.callBytes { return "call" }
         if wait.topics.count > limits.topicsPerWait || !wait.topics.allSatisfy(isTopic) { return "topics" }
-
+        if wait.hasApproval, let field = problem(withApprovalOf: command) { return field }
         if wait.children.count > limits.childrenPerTask || !wait.children.allSatisfy(Self.isChildID) {
             return "children"
         }
@@ -92,6 +107,9 @@ extension ClusterState {
         if let suspension {
             record.jobs.remove(at: job)
             record.suspensions.append(suspension)
+            withdrawRequests(place.task, &record) { request in
+                request.step == place.step && !command.names.contains { Bytes.equal($0, request.waitName) }
+            }
         }
         continuePlan(place.task, &record, spec)
         putTask(record, at: place.task)
@@ -110,6 +128,8 @@ extension ClusterState {
                 outcome(of: row.wait, key, record, atWall: entry.wallTime) == nil
             else { return nil }
             let wait = row.wait
+            // No user could end this wait, so a worker must make it again.
+            if wait.hasApproval, !record.hasOpenRequest(forWait: name, step: step) { return nil }
             suspension.topics += wait.topics
             suspension.addTimeout(of: wait)
             let unfinished = wait.children.filter { isUnfinished(child: $0, of: key) }
@@ -135,6 +155,7 @@ extension ClusterState {
     /// Ends the waits and the approval requests of a task whose time has passed.
     mutating func timeOut(_ key: TaskKey) {
         guard var record = tables.tasks[key] else { preconditionFailure("the index names live tasks") }
+        timeOutRequests(key, &record)
         let now = entry.wallTime
         func hasPassed(_ due: UInt64?) -> Bool { due.map { $0 <= now } ?? false }
         let dueSteps = record.suspensions.filter { hasPassed(dueWall(of: $0)) }.map(\.step)
@@ -162,6 +183,10 @@ extension CheckpointRecord {
             wait.outcomeCode = .children
             let member = first.map { #","task_id":"\#($0.id)""# } ?? ""
             value = Payload(bytes: #"{"kind":"children"\#(member)}"#.utf8)
+        case .decision(let decision):
+            wait.outcomeCode = .approval
+            wait.approval.clearDecision()
+            value = decision.outcome
         case .timeout:
             wait.outcomeCode = .timeout
             value = Payload(bytes: #"{"kind":"timeout"}"#.utf8)

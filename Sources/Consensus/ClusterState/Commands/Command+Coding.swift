@@ -32,6 +32,7 @@ extension Command {
         case .queueDeployed, .taskMoved, .replayRequested, .replayReported: ClusterState.workerVersionsSince
         case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
         case _ where body?.changesBudget == true: ClusterState.budgetChangesSince
+        case _ where body?.hasControlFields == true: ClusterState.agentControlSince
         case .credentialPut(let command) where !command.spec.key.team.isEmpty: ClusterState.boundKeysSince
         case .heldTasksDecided(let command) where command.acceptsCallbacks: ClusterState.assigneesSince
         case .executeTask(let command) where command.archive.spec.isReassigned: ClusterState.assigneesSince
@@ -194,6 +195,20 @@ extension Command.OneOf_Body {
 }
 
 extension Command.OneOf_Body {
+    /// Whether a command of an older version carries a field of `ClusterState.agentControlSince`.
+    fileprivate var hasControlFields: Bool {
+        switch self {
+        case .submitTask(let command): command.spec.cancelsAtDeadline
+        case .childSpawned(let command): command.spec.cancelsAtDeadline
+        case .documentsChanged(let command): command.tasks.contains { $0.spec.cancelsAtDeadline }
+        case .executeTask(let command):
+            command.archive.spec.cancelsAtDeadline || !command.resumption.droppedMessages.isEmpty
+        case .waitRequested(let command): command.wait.hasApproval || command.hasDetails || !command.subject.isEmpty
+        case .checkpointSaved(let command): !command.cancelledChild.isEmpty
+        default: false
+        }
+    }
+
     fileprivate var changesBudget: Bool {
         switch self {
         case .submitTask(let command): command.spec.asksForBudget

@@ -219,6 +219,8 @@ public struct Limits: Sendable {
     public var waitMilliseconds: UInt64 = 366 * 24 * 60 * 60 * 1_000
     public var topicBytes = 200
     public var topicsPerWait = 32
+    public var openApprovalsPerTask = 256
+    public var droppedMessagesPerResume = 100
     /// Also bounds the sum of their topics.
     public var waitsPerSuspension = 1_000
     /// The children that one run may start. Their IDs fit in one command.

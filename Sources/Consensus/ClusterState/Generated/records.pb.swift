@@ -275,6 +275,9 @@ public nonisolated enum EventKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
   /// Since 7.
   case approvalGiven // = 12
+
+  /// Since 13.
+  case approvalClosed // = 21
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -296,6 +299,7 @@ public nonisolated enum EventKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 10: self = .approvalRequired
     case 11: self = .breakerChanged
     case 12: self = .approvalGiven
+    case 21: self = .approvalClosed
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -315,6 +319,7 @@ public nonisolated enum EventKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .approvalRequired: return 10
     case .breakerChanged: return 11
     case .approvalGiven: return 12
+    case .approvalClosed: return 21
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -334,6 +339,7 @@ public nonisolated enum EventKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .approvalRequired,
     .breakerChanged,
     .approvalGiven,
+    .approvalClosed,
   ]
 
 }
@@ -1018,6 +1024,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._suspensions = newValue}
   }
 
+  /// The open requests of approval waits, oldest first (since 13).
+  public var approvalWaits: [ApprovalRecord] {
+    get {_storage._approvalWaits}
+    set {_uniqueStorage()._approvalWaits = newValue}
+  }
+
   /// A copy of the spec's, for the indexes.
   public var lineage: Lineage {
     get {_storage._lineage ?? Lineage()}
@@ -1223,62 +1235,105 @@ public nonisolated struct EffectRecord: Sendable {
   public init() {}
 }
 
-public nonisolated struct ApprovalRecord: Sendable {
+public nonisolated struct ApprovalRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var step: UInt32 = 0
+  public var step: UInt32 {
+    get {_storage._step}
+    set {_uniqueStorage()._step = newValue}
+  }
 
-  public var code: ApprovalCode = .unspecified
+  public var code: ApprovalCode {
+    get {_storage._code}
+    set {_uniqueStorage()._code = newValue}
+  }
 
-  public var askedWall: UInt64 = 0
+  public var askedWall: UInt64 {
+    get {_storage._askedWall}
+    set {_uniqueStorage()._askedWall = newValue}
+  }
 
-  public var decidedWall: UInt64 = 0
+  public var decidedWall: UInt64 {
+    get {_storage._decidedWall}
+    set {_uniqueStorage()._decidedWall = newValue}
+  }
 
-  public var decidedBy: String = String()
+  public var decidedBy: String {
+    get {_storage._decidedBy}
+    set {_uniqueStorage()._decidedBy = newValue}
+  }
 
-  public var reason: String = String()
+  public var reason: String {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
 
   /// What is to be decided, where it is not whether the step may begin.
-  public var subject: String = String()
+  public var subject: String {
+    get {_storage._subject}
+    set {_uniqueStorage()._subject = newValue}
+  }
 
   /// The name under which the step itself requested it; empty otherwise (since 11).
-  public var request: String = String()
+  public var request: String {
+    get {_storage._request}
+    set {_uniqueStorage()._request = newValue}
+  }
 
   /// The earlier requests of that name (since 11).
-  public var repeats: UInt32 = 0
+  public var repeats: UInt32 {
+    get {_storage._repeats}
+    set {_uniqueStorage()._repeats = newValue}
+  }
 
   /// See ApprovalRequested (since 12).
-  public var dueWall: UInt64 = 0
+  public var dueWall: UInt64 {
+    get {_storage._dueWall}
+    set {_uniqueStorage()._dueWall = newValue}
+  }
 
-  public var returnsRejection: Bool = false
+  public var returnsRejection: Bool {
+    get {_storage._returnsRejection}
+    set {_uniqueStorage()._returnsRejection = newValue}
+  }
 
   /// Replaces `due_wall` (since 13).
   public var countdown: Countdown {
-    get {_countdown ?? Countdown()}
-    set {_countdown = newValue}
+    get {_storage._countdown ?? Countdown()}
+    set {_uniqueStorage()._countdown = newValue}
   }
   /// Returns true if `countdown` has been explicitly set.
-  public var hasCountdown: Bool {self._countdown != nil}
+  public var hasCountdown: Bool {_storage._countdown != nil}
   /// Clears the value of `countdown`. Subsequent reads from it will return its default value.
-  public mutating func clearCountdown() {self._countdown = nil}
+  public mutating func clearCountdown() {_uniqueStorage()._countdown = nil}
 
   public var budget: BudgetRequest {
-    get {_budget ?? BudgetRequest()}
-    set {_budget = newValue}
+    get {_storage._budget ?? BudgetRequest()}
+    set {_uniqueStorage()._budget = newValue}
   }
   /// Returns true if `budget` has been explicitly set.
-  public var hasBudget: Bool {self._budget != nil}
+  public var hasBudget: Bool {_storage._budget != nil}
   /// Clears the value of `budget`. Subsequent reads from it will return its default value.
-  public mutating func clearBudget() {self._budget = nil}
+  public mutating func clearBudget() {_uniqueStorage()._budget = nil}
+
+  /// The checkpoint of an approval wait, and the attempt that has opened its request (since 13).
+  public var waitName: String {
+    get {_storage._waitName}
+    set {_uniqueStorage()._waitName = newValue}
+  }
+
+  public var attempt: UInt32 {
+    get {_storage._attempt}
+    set {_uniqueStorage()._attempt = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _countdown: Countdown? = nil
-  fileprivate var _budget: BudgetRequest? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// A request for a higher budget (since 13).
@@ -1738,6 +1793,17 @@ public nonisolated struct EventRecord: @unchecked Sendable {
   public var decidedBy: String {
     get {_storage._decidedBy}
     set {_uniqueStorage()._decidedBy = newValue}
+  }
+
+  /// The request of an approval wait, and how it has ended (since 13).
+  public var request: String {
+    get {_storage._request}
+    set {_uniqueStorage()._request = newValue}
+  }
+
+  public var decisionCode: DecisionCode {
+    get {_storage._decisionCode}
+    set {_uniqueStorage()._decisionCode = newValue}
   }
 
   /// The task's team (since 12).
@@ -2245,7 +2311,7 @@ nonisolated extension StepStatusCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension EventKindCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EVENT_KIND_CODE_UNSPECIFIED\0\u{1}EVENT_KIND_CODE_TASK_CREATED\0\u{1}EVENT_KIND_CODE_TASK_EXECUTION_STARTED\0\u{1}EVENT_KIND_CODE_AGENT_STARTED\0\u{1}EVENT_KIND_CODE_AGENT_COMPLETED\0\u{1}EVENT_KIND_CODE_AGENT_FAILED\0\u{1}EVENT_KIND_CODE_TASK_COMPLETED\0\u{1}EVENT_KIND_CODE_TASK_FAILED\0\u{1}EVENT_KIND_CODE_TASK_CANCELLED\0\u{1}EVENT_KIND_CODE_MEMBER_CHANGED\0\u{1}EVENT_KIND_CODE_APPROVAL_REQUIRED\0\u{1}EVENT_KIND_CODE_BREAKER_CHANGED\0\u{1}EVENT_KIND_CODE_APPROVAL_GIVEN\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EVENT_KIND_CODE_UNSPECIFIED\0\u{1}EVENT_KIND_CODE_TASK_CREATED\0\u{1}EVENT_KIND_CODE_TASK_EXECUTION_STARTED\0\u{1}EVENT_KIND_CODE_AGENT_STARTED\0\u{1}EVENT_KIND_CODE_AGENT_COMPLETED\0\u{1}EVENT_KIND_CODE_AGENT_FAILED\0\u{1}EVENT_KIND_CODE_TASK_COMPLETED\0\u{1}EVENT_KIND_CODE_TASK_FAILED\0\u{1}EVENT_KIND_CODE_TASK_CANCELLED\0\u{1}EVENT_KIND_CODE_MEMBER_CHANGED\0\u{1}EVENT_KIND_CODE_APPROVAL_REQUIRED\0\u{1}EVENT_KIND_CODE_BREAKER_CHANGED\0\u{1}EVENT_KIND_CODE_APPROVAL_GIVEN\0\u{2}\u{9}EVENT_KIND_CODE_APPROVAL_CLOSED\0")
 }
 
 nonisolated extension WorkKindCode: SwiftProtobuf._ProtoNameProviding {
@@ -2642,7 +2708,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}P\u{1}approval_waits\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2707,6 +2773,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _grant: Grant? = nil
     var _revocation: String = String()
     var _suspensions: [Suspension] = []
+    var _approvalWaits: [ApprovalRecord] = []
     var _lineage: Lineage? = nil
     var _children: UInt32 = 0
     var _descendantCostMicroUsd: UInt64 = 0
@@ -2787,6 +2854,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _grant = source._grant
       _revocation = source._revocation
       _suspensions = source._suspensions
+      _approvalWaits = source._approvalWaits
       _lineage = source._lineage
       _children = source._children
       _descendantCostMicroUsd = source._descendantCostMicroUsd
@@ -2883,6 +2951,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 70: try { try decoder.decodeSingularUInt64Field(value: &_storage._deadlineElapsed) }()
         case 74: try { try decoder.decodeSingularBoolField(value: &_storage._isRerun) }()
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
+        case 160: try { try decoder.decodeRepeatedMessageField(value: &_storage._approvalWaits) }()
         default: break
         }
       }
@@ -3105,6 +3174,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       try { if let v = _storage._stream {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
       } }()
+      if !_storage._approvalWaits.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._approvalWaits, fieldNumber: 160)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3176,6 +3248,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._grant != rhs_storage._grant {return false}
         if _storage._revocation != rhs_storage._revocation {return false}
         if _storage._suspensions != rhs_storage._suspensions {return false}
+        if _storage._approvalWaits != rhs_storage._approvalWaits {return false}
         if _storage._lineage != rhs_storage._lineage {return false}
         if _storage._children != rhs_storage._children {return false}
         if _storage._descendantCostMicroUsd != rhs_storage._descendantCostMicroUsd {return false}
@@ -3477,93 +3550,167 @@ nonisolated extension EffectRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0\u{2}\u{4}countdown\0\u{1}budget\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0\u{2}\u{4}countdown\0\u{1}budget\0\u{4}P\u{2}wait_name\0\u{1}attempt\0")
+
+  fileprivate class _StorageClass {
+    var _step: UInt32 = 0
+    var _code: ApprovalCode = .unspecified
+    var _askedWall: UInt64 = 0
+    var _decidedWall: UInt64 = 0
+    var _decidedBy: String = String()
+    var _reason: String = String()
+    var _subject: String = String()
+    var _request: String = String()
+    var _repeats: UInt32 = 0
+    var _dueWall: UInt64 = 0
+    var _returnsRejection: Bool = false
+    var _countdown: Countdown? = nil
+    var _budget: BudgetRequest? = nil
+    var _waitName: String = String()
+    var _attempt: UInt32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _step = source._step
+      _code = source._code
+      _askedWall = source._askedWall
+      _decidedWall = source._decidedWall
+      _decidedBy = source._decidedBy
+      _reason = source._reason
+      _subject = source._subject
+      _request = source._request
+      _repeats = source._repeats
+      _dueWall = source._dueWall
+      _returnsRejection = source._returnsRejection
+      _countdown = source._countdown
+      _budget = source._budget
+      _waitName = source._waitName
+      _attempt = source._attempt
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
-      case 2: try { try decoder.decodeSingularEnumField(value: &self.code) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.askedWall) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.decidedWall) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.decidedBy) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.reason) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.subject) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.request) }()
-      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.repeats) }()
-      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.dueWall) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.returnsRejection) }()
-      case 15: try { try decoder.decodeSingularMessageField(value: &self._countdown) }()
-      case 16: try { try decoder.decodeSingularMessageField(value: &self._budget) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._step) }()
+        case 2: try { try decoder.decodeSingularEnumField(value: &_storage._code) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._askedWall) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._decidedWall) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._decidedBy) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._reason) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._request) }()
+        case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._repeats) }()
+        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._dueWall) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._returnsRejection) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._countdown) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._budget) }()
+        case 160: try { try decoder.decodeSingularStringField(value: &_storage._waitName) }()
+        case 161: try { try decoder.decodeSingularUInt32Field(value: &_storage._attempt) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.step != 0 {
-      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._step != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._step, fieldNumber: 1)
+      }
+      if _storage._code != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._code, fieldNumber: 2)
+      }
+      if _storage._askedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._askedWall, fieldNumber: 3)
+      }
+      if _storage._decidedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._decidedWall, fieldNumber: 4)
+      }
+      if !_storage._decidedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._decidedBy, fieldNumber: 5)
+      }
+      if !_storage._reason.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._reason, fieldNumber: 6)
+      }
+      if !_storage._subject.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._subject, fieldNumber: 7)
+      }
+      if !_storage._request.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._request, fieldNumber: 8)
+      }
+      if _storage._repeats != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._repeats, fieldNumber: 9)
+      }
+      if _storage._dueWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._dueWall, fieldNumber: 10)
+      }
+      if _storage._returnsRejection != false {
+        try visitor.visitSingularBoolField(value: _storage._returnsRejection, fieldNumber: 11)
+      }
+      try { if let v = _storage._countdown {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      try { if let v = _storage._budget {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
+      if !_storage._waitName.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._waitName, fieldNumber: 160)
+      }
+      if _storage._attempt != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._attempt, fieldNumber: 161)
+      }
     }
-    if self.code != .unspecified {
-      try visitor.visitSingularEnumField(value: self.code, fieldNumber: 2)
-    }
-    if self.askedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.askedWall, fieldNumber: 3)
-    }
-    if self.decidedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.decidedWall, fieldNumber: 4)
-    }
-    if !self.decidedBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.decidedBy, fieldNumber: 5)
-    }
-    if !self.reason.isEmpty {
-      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 6)
-    }
-    if !self.subject.isEmpty {
-      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 7)
-    }
-    if !self.request.isEmpty {
-      try visitor.visitSingularStringField(value: self.request, fieldNumber: 8)
-    }
-    if self.repeats != 0 {
-      try visitor.visitSingularUInt32Field(value: self.repeats, fieldNumber: 9)
-    }
-    if self.dueWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.dueWall, fieldNumber: 10)
-    }
-    if self.returnsRejection != false {
-      try visitor.visitSingularBoolField(value: self.returnsRejection, fieldNumber: 11)
-    }
-    try { if let v = self._countdown {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
-    } }()
-    try { if let v = self._budget {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ApprovalRecord, rhs: ApprovalRecord) -> Bool {
-    if lhs.step != rhs.step {return false}
-    if lhs.code != rhs.code {return false}
-    if lhs.askedWall != rhs.askedWall {return false}
-    if lhs.decidedWall != rhs.decidedWall {return false}
-    if lhs.decidedBy != rhs.decidedBy {return false}
-    if lhs.reason != rhs.reason {return false}
-    if lhs.subject != rhs.subject {return false}
-    if lhs.request != rhs.request {return false}
-    if lhs.repeats != rhs.repeats {return false}
-    if lhs.dueWall != rhs.dueWall {return false}
-    if lhs.returnsRejection != rhs.returnsRejection {return false}
-    if lhs._countdown != rhs._countdown {return false}
-    if lhs._budget != rhs._budget {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._step != rhs_storage._step {return false}
+        if _storage._code != rhs_storage._code {return false}
+        if _storage._askedWall != rhs_storage._askedWall {return false}
+        if _storage._decidedWall != rhs_storage._decidedWall {return false}
+        if _storage._decidedBy != rhs_storage._decidedBy {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._subject != rhs_storage._subject {return false}
+        if _storage._request != rhs_storage._request {return false}
+        if _storage._repeats != rhs_storage._repeats {return false}
+        if _storage._dueWall != rhs_storage._dueWall {return false}
+        if _storage._returnsRejection != rhs_storage._returnsRejection {return false}
+        if _storage._countdown != rhs_storage._countdown {return false}
+        if _storage._budget != rhs_storage._budget {return false}
+        if _storage._waitName != rhs_storage._waitName {return false}
+        if _storage._attempt != rhs_storage._attempt {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4150,7 +4297,7 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".EventRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kind_code\0\u{3}occurred_wall\0\u{1}tenant\0\u{3}task_id\0\u{1}revision\0\u{3}created_by\0\u{1}attempt\0\u{3}node_id\0\u{3}step_number\0\u{3}step_id\0\u{1}agent\0\u{1}summary\0\u{1}failure\0\u{3}quality_ppm\0\u{3}duration_milliseconds\0\u{3}result_sha256\0\u{3}result_length\0\u{1}title\0\u{3}task_type\0\u{1}priority\0\u{3}node_name\0\u{3}node_status_code\0\u{1}trace\0\u{1}provider\0\u{3}decided_by\0\u{1}team\0\u{1}assignee\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kind_code\0\u{3}occurred_wall\0\u{1}tenant\0\u{3}task_id\0\u{1}revision\0\u{3}created_by\0\u{1}attempt\0\u{3}node_id\0\u{3}step_number\0\u{3}step_id\0\u{1}agent\0\u{1}summary\0\u{1}failure\0\u{3}quality_ppm\0\u{3}duration_milliseconds\0\u{3}result_sha256\0\u{3}result_length\0\u{1}title\0\u{3}task_type\0\u{1}priority\0\u{3}node_name\0\u{3}node_status_code\0\u{1}trace\0\u{1}provider\0\u{3}decided_by\0\u{1}team\0\u{1}assignee\0\u{2}E\u{2}request\0\u{3}decision_code\0")
 
   fileprivate class _StorageClass {
     var _kindCode: EventKindCode = .unspecified
@@ -4178,6 +4325,8 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _trace: TraceContext? = nil
     var _provider: ProviderChange? = nil
     var _decidedBy: String = String()
+    var _request: String = String()
+    var _decisionCode: DecisionCode = .undecided
     var _team: String = String()
     var _assignee: String = String()
 
@@ -4215,6 +4364,8 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       _trace = source._trace
       _provider = source._provider
       _decidedBy = source._decidedBy
+      _request = source._request
+      _decisionCode = source._decisionCode
       _team = source._team
       _assignee = source._assignee
     }
@@ -4262,6 +4413,8 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 25: try { try decoder.decodeSingularStringField(value: &_storage._decidedBy) }()
         case 26: try { try decoder.decodeSingularStringField(value: &_storage._team) }()
         case 27: try { try decoder.decodeSingularStringField(value: &_storage._assignee) }()
+        case 160: try { try decoder.decodeSingularStringField(value: &_storage._request) }()
+        case 161: try { try decoder.decodeSingularEnumField(value: &_storage._decisionCode) }()
         default: break
         }
       }
@@ -4355,6 +4508,12 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       if !_storage._assignee.isEmpty {
         try visitor.visitSingularStringField(value: _storage._assignee, fieldNumber: 27)
       }
+      if !_storage._request.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._request, fieldNumber: 160)
+      }
+      if _storage._decisionCode != .undecided {
+        try visitor.visitSingularEnumField(value: _storage._decisionCode, fieldNumber: 161)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4389,6 +4548,8 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._trace != rhs_storage._trace {return false}
         if _storage._provider != rhs_storage._provider {return false}
         if _storage._decidedBy != rhs_storage._decidedBy {return false}
+        if _storage._request != rhs_storage._request {return false}
+        if _storage._decisionCode != rhs_storage._decisionCode {return false}
         if _storage._team != rhs_storage._team {return false}
         if _storage._assignee != rhs_storage._assignee {return false}
         return true

@@ -335,6 +335,12 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._deadlineMilliseconds = newValue}
   }
 
+  /// The deadline cancels the task instead of failing it (since 13).
+  public var cancelsAtDeadline: Bool {
+    get {_storage._cancelsAtDeadline}
+    set {_uniqueStorage()._cancelsAtDeadline = newValue}
+  }
+
   /// 0 for the cluster's default.
   public var maxAttempts: UInt32 {
     get {_storage._maxAttempts}
@@ -680,7 +686,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0\u{4}y\u{1}cancels_at_deadline\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -694,6 +700,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _dependsOn: [String] = []
     var _autoExecute: Bool = false
     var _deadlineMilliseconds: UInt64 = 0
+    var _cancelsAtDeadline: Bool = false
     var _maxAttempts: UInt32 = 0
     var _budgetMicroUsd: UInt64 = 0
     var _createdBy: String = String()
@@ -736,6 +743,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _dependsOn = source._dependsOn
       _autoExecute = source._autoExecute
       _deadlineMilliseconds = source._deadlineMilliseconds
+      _cancelsAtDeadline = source._cancelsAtDeadline
       _maxAttempts = source._maxAttempts
       _budgetMicroUsd = source._budgetMicroUsd
       _createdBy = source._createdBy
@@ -807,6 +815,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._assignee) }()
         case 38: try { try decoder.decodeSingularBoolField(value: &_storage._asksForBudget) }()
         case 39: try { try decoder.decodeSingularUInt64Field(value: &_storage._ownBudgetMicroUsd) }()
+        case 160: try { try decoder.decodeSingularBoolField(value: &_storage._cancelsAtDeadline) }()
         default: break
         }
       }
@@ -915,6 +924,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       try { if let v = _storage._ownBudgetMicroUsd {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 39)
       } }()
+      if _storage._cancelsAtDeadline != false {
+        try visitor.visitSingularBoolField(value: _storage._cancelsAtDeadline, fieldNumber: 160)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -935,6 +947,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._dependsOn != rhs_storage._dependsOn {return false}
         if _storage._autoExecute != rhs_storage._autoExecute {return false}
         if _storage._deadlineMilliseconds != rhs_storage._deadlineMilliseconds {return false}
+        if _storage._cancelsAtDeadline != rhs_storage._cancelsAtDeadline {return false}
         if _storage._maxAttempts != rhs_storage._maxAttempts {return false}
         if _storage._budgetMicroUsd != rhs_storage._budgetMicroUsd {return false}
         if _storage._createdBy != rhs_storage._createdBy {return false}

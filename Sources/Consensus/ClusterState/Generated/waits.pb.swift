@@ -29,6 +29,9 @@ public nonisolated enum WaitOutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable 
   case children // = 2
   case timeout // = 3
   case cancelled // = 4
+
+  /// (since 13)
+  case approval // = 13
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -42,6 +45,7 @@ public nonisolated enum WaitOutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case 2: self = .children
     case 3: self = .timeout
     case 4: self = .cancelled
+    case 13: self = .approval
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -53,6 +57,7 @@ public nonisolated enum WaitOutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case .children: return 2
     case .timeout: return 3
     case .cancelled: return 4
+    case .approval: return 13
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -64,6 +69,50 @@ public nonisolated enum WaitOutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     .children,
     .timeout,
     .cancelled,
+    .approval,
+  ]
+
+}
+
+/// How the request of an approval wait has ended.
+public nonisolated enum DecisionCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+  case undecided // = 0
+  case approved // = 1
+  case rejected // = 2
+  case timedOut // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .undecided
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .undecided
+    case 1: self = .approved
+    case 2: self = .rejected
+    case 3: self = .timedOut
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .undecided: return 0
+    case .approved: return 1
+    case .rejected: return 2
+    case .timedOut: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [DecisionCode] = [
+    .undecided,
+    .approved,
+    .rejected,
+    .timedOut,
   ]
 
 }
@@ -98,11 +147,63 @@ public nonisolated struct WaitRecord: Sendable {
   /// Clears the value of `countdown`. Subsequent reads from it will return its default value.
   public mutating func clearCountdown() {self._countdown = nil}
 
+  /// (since 13)
+  public var approval: ApprovalCondition {
+    get {_approval ?? ApprovalCondition()}
+    set {_approval = newValue}
+  }
+  /// Returns true if `approval` has been explicitly set.
+  public var hasApproval: Bool {self._approval != nil}
+  /// Clears the value of `approval`. Subsequent reads from it will return its default value.
+  public mutating func clearApproval() {self._approval = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _countdown: Countdown? = nil
+  fileprivate var _approval: ApprovalCondition? = nil
+}
+
+public nonisolated struct ApprovalDecision: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var code: DecisionCode = .undecided
+
+  public var decidedBy: String = String()
+
+  public var reason: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// A wait for a user's decision. While its request is open, the value of the wait's row holds the details.
+public nonisolated struct ApprovalCondition: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var name: String = String()
+
+  /// Set by apply, and kept until a worker takes the outcome.
+  public var decision: ApprovalDecision {
+    get {_decision ?? ApprovalDecision()}
+    set {_decision = newValue}
+  }
+  /// Returns true if `decision` has been explicitly set.
+  public var hasDecision: Bool {self._decision != nil}
+  /// Clears the value of `decision`. Subsequent reads from it will return its default value.
+  public mutating func clearDecision() {self._decision = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _decision: ApprovalDecision? = nil
 }
 
 /// A step that has no job until one of its waits is ready. Part of its task's record.
@@ -223,12 +324,16 @@ public nonisolated struct Lineage: Sendable {
 fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension WaitOutcomeCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WAIT_OUTCOME_CODE_UNDECIDED\0\u{1}WAIT_OUTCOME_CODE_MESSAGE\0\u{1}WAIT_OUTCOME_CODE_CHILDREN\0\u{1}WAIT_OUTCOME_CODE_TIMEOUT\0\u{1}WAIT_OUTCOME_CODE_CANCELLED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WAIT_OUTCOME_CODE_UNDECIDED\0\u{1}WAIT_OUTCOME_CODE_MESSAGE\0\u{1}WAIT_OUTCOME_CODE_CHILDREN\0\u{1}WAIT_OUTCOME_CODE_TIMEOUT\0\u{1}WAIT_OUTCOME_CODE_CANCELLED\0\u{2}\u{9}WAIT_OUTCOME_CODE_APPROVAL\0")
+}
+
+nonisolated extension DecisionCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0DECISION_CODE_UNDECIDED\0\u{1}DECISION_CODE_APPROVED\0\u{1}DECISION_CODE_REJECTED\0\u{1}DECISION_CODE_TIMED_OUT\0")
 }
 
 nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WaitRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topics\0\u{1}children\0\u{3}is_for_any_child\0\u{3}due_wall\0\u{3}child_count\0\u{3}outcome_code\0\u{2}\u{4}countdown\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topics\0\u{1}children\0\u{3}is_for_any_child\0\u{3}due_wall\0\u{3}child_count\0\u{3}outcome_code\0\u{2}\u{4}countdown\0\u{2}V\u{2}approval\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -243,6 +348,7 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.childCount) }()
       case 6: try { try decoder.decodeSingularEnumField(value: &self.outcomeCode) }()
       case 10: try { try decoder.decodeSingularMessageField(value: &self._countdown) }()
+      case 160: try { try decoder.decodeSingularMessageField(value: &self._approval) }()
       default: break
       }
     }
@@ -274,6 +380,9 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try { if let v = self._countdown {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     } }()
+    try { if let v = self._approval {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 160)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -285,6 +394,86 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.childCount != rhs.childCount {return false}
     if lhs.outcomeCode != rhs.outcomeCode {return false}
     if lhs._countdown != rhs._countdown {return false}
+    if lhs._approval != rhs._approval {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ApprovalDecision: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ApprovalDecision"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{3}decided_by\0\u{1}reason\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.code) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.decidedBy) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.code != .undecided {
+      try visitor.visitSingularEnumField(value: self.code, fieldNumber: 1)
+    }
+    if !self.decidedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.decidedBy, fieldNumber: 2)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ApprovalDecision, rhs: ApprovalDecision) -> Bool {
+    if lhs.code != rhs.code {return false}
+    if lhs.decidedBy != rhs.decidedBy {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ApprovalCondition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ApprovalCondition"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}decision\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._decision) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._decision {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ApprovalCondition, rhs: ApprovalCondition) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._decision != rhs._decision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

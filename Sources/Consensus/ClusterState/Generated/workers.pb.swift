@@ -189,6 +189,7 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
   /// (since 13)
   case moved // = 13
+  case messageDropped // = 22
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -211,6 +212,7 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 11: self = .resumed
     case 12: self = .gap
     case 13: self = .moved
+    case 22: self = .messageDropped
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -231,6 +233,7 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .resumed: return 11
     case .gap: return 12
     case .moved: return 13
+    case .messageDropped: return 22
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -251,6 +254,7 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .resumed,
     .gap,
     .moved,
+    .messageDropped,
   ]
 
 }
@@ -600,6 +604,12 @@ public nonisolated struct CheckpointSaved: @unchecked Sendable {
   /// Clears the value of `details`. Subsequent reads from it will return its default value.
   public mutating func clearDetails() {_uniqueStorage()._details = nil}
 
+  /// The entry that stores the checkpoint also cancels this child (since 13).
+  public var cancelledChild: String {
+    get {_storage._cancelledChild}
+    set {_uniqueStorage()._cancelledChild = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -793,6 +803,21 @@ public nonisolated struct WaitRequested: @unchecked Sendable {
     get {_storage._takesOutcome}
     set {_uniqueStorage()._takesOutcome = newValue}
   }
+
+  /// What a user decides on, if the wait is for an approval. The details are JSON (since 13).
+  public var subject: String {
+    get {_storage._subject}
+    set {_uniqueStorage()._subject = newValue}
+  }
+
+  public var details: Payload {
+    get {_storage._details ?? Payload()}
+    set {_uniqueStorage()._details = newValue}
+  }
+  /// Returns true if `details` has been explicitly set.
+  public var hasDetails: Bool {_storage._details != nil}
+  /// Clears the value of `details`. Subsequent reads from it will return its default value.
+  public mutating func clearDetails() {_uniqueStorage()._details = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1026,6 +1051,8 @@ public nonisolated struct HistoryNote: Sendable {
 
   public var isForced: Bool = false
 
+  public var isOfApprovalWait: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1047,6 +1074,9 @@ public nonisolated struct Resumption: Sendable {
 
   /// The new budget; 0 keeps the current one (since 13).
   public var budgetMicroUsd: UInt64 = 0
+
+  /// The sequences of messages to remove. A wait that has received one is discarded like `from` (since 13).
+  public var droppedMessages: [UInt64] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1121,7 +1151,7 @@ nonisolated extension CheckpointContentCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOTE_CODE_UNSPECIFIED\0\u{1}NOTE_CODE_ATTEMPT_COMPLETED\0\u{1}NOTE_CODE_ATTEMPT_FAILED\0\u{1}NOTE_CODE_ATTEMPT_WAITING\0\u{1}NOTE_CODE_ATTEMPT_RELEASED\0\u{1}NOTE_CODE_ATTEMPT_LOST\0\u{1}NOTE_CODE_ATTEMPT_INTERRUPTED\0\u{1}NOTE_CODE_APPROVED\0\u{1}NOTE_CODE_REJECTED\0\u{1}NOTE_CODE_UNDECIDED\0\u{1}NOTE_CODE_RETRIED_ERROR\0\u{1}NOTE_CODE_RESUMED\0\u{1}NOTE_CODE_GAP\0\u{1}NOTE_CODE_MOVED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOTE_CODE_UNSPECIFIED\0\u{1}NOTE_CODE_ATTEMPT_COMPLETED\0\u{1}NOTE_CODE_ATTEMPT_FAILED\0\u{1}NOTE_CODE_ATTEMPT_WAITING\0\u{1}NOTE_CODE_ATTEMPT_RELEASED\0\u{1}NOTE_CODE_ATTEMPT_LOST\0\u{1}NOTE_CODE_ATTEMPT_INTERRUPTED\0\u{1}NOTE_CODE_APPROVED\0\u{1}NOTE_CODE_REJECTED\0\u{1}NOTE_CODE_UNDECIDED\0\u{1}NOTE_CODE_RETRIED_ERROR\0\u{1}NOTE_CODE_RESUMED\0\u{1}NOTE_CODE_GAP\0\u{1}NOTE_CODE_MOVED\0\u{2}\u{9}NOTE_CODE_MESSAGE_DROPPED\0")
 }
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1655,7 +1685,7 @@ nonisolated extension StepHolder: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointSaved"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}value\0\u{1}usage\0\u{1}details\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}value\0\u{1}usage\0\u{1}details\0\u{4}[\u{2}cancelled_child\0")
 
   fileprivate class _StorageClass {
     var _holder: StepHolder? = nil
@@ -1663,6 +1693,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _value: Payload? = nil
     var _usage: StepUsage? = nil
     var _details: CheckpointDetails? = nil
+    var _cancelledChild: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1678,6 +1709,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _value = source._value
       _usage = source._usage
       _details = source._details
+      _cancelledChild = source._cancelledChild
     }
   }
 
@@ -1701,6 +1733,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 3: try { try decoder.decodeSingularMessageField(value: &_storage._value) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        case 160: try { try decoder.decodeSingularStringField(value: &_storage._cancelledChild) }()
         default: break
         }
       }
@@ -1728,6 +1761,9 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._details {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
       } }()
+      if !_storage._cancelledChild.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._cancelledChild, fieldNumber: 160)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1742,6 +1778,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._value != rhs_storage._value {return false}
         if _storage._usage != rhs_storage._usage {return false}
         if _storage._details != rhs_storage._details {return false}
+        if _storage._cancelledChild != rhs_storage._cancelledChild {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1966,7 +2003,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WaitRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0\u{2}Y\u{2}subject\0\u{1}details\0")
 
   fileprivate class _StorageClass {
     var _holder: StepHolder? = nil
@@ -1976,6 +2013,8 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
     var _wait: WaitRecord? = nil
     var _timeoutMilliseconds: UInt64? = nil
     var _takesOutcome: Bool = false
+    var _subject: String = String()
+    var _details: Payload? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1993,6 +2032,8 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       _wait = source._wait
       _timeoutMilliseconds = source._timeoutMilliseconds
       _takesOutcome = source._takesOutcome
+      _subject = source._subject
+      _details = source._details
     }
   }
 
@@ -2018,6 +2059,8 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._wait) }()
         case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._timeoutMilliseconds) }()
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._takesOutcome) }()
+        case 160: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
+        case 161: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
         default: break
         }
       }
@@ -2051,6 +2094,12 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       if _storage._takesOutcome != false {
         try visitor.visitSingularBoolField(value: _storage._takesOutcome, fieldNumber: 7)
       }
+      if !_storage._subject.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._subject, fieldNumber: 160)
+      }
+      try { if let v = _storage._details {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 161)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2067,6 +2116,8 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         if _storage._wait != rhs_storage._wait {return false}
         if _storage._timeoutMilliseconds != rhs_storage._timeoutMilliseconds {return false}
         if _storage._takesOutcome != rhs_storage._takesOutcome {return false}
+        if _storage._subject != rhs_storage._subject {return false}
+        if _storage._details != rhs_storage._details {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2344,7 +2395,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".HistoryNote"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}step\0\u{1}name\0\u{1}actor\0\u{1}subject\0\u{1}message\0\u{1}count\0\u{1}version\0\u{3}from_version\0\u{3}is_forced\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}step\0\u{1}name\0\u{1}actor\0\u{1}subject\0\u{1}message\0\u{1}count\0\u{1}version\0\u{3}from_version\0\u{3}is_forced\0\u{4}V\u{2}is_of_approval_wait\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2362,6 +2413,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 8: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.fromVersion) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.isForced) }()
+      case 160: try { try decoder.decodeSingularBoolField(value: &self.isOfApprovalWait) }()
       default: break
       }
     }
@@ -2398,6 +2450,9 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.isForced != false {
       try visitor.visitSingularBoolField(value: self.isForced, fieldNumber: 10)
     }
+    if self.isOfApprovalWait != false {
+      try visitor.visitSingularBoolField(value: self.isOfApprovalWait, fieldNumber: 160)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2412,6 +2467,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.version != rhs.version {return false}
     if lhs.fromVersion != rhs.fromVersion {return false}
     if lhs.isForced != rhs.isForced {return false}
+    if lhs.isOfApprovalWait != rhs.isOfApprovalWait {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2419,7 +2475,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Resumption"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0\u{1}version\0\u{3}budget_micro_usd\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0\u{1}version\0\u{3}budget_micro_usd\0\u{4}\\\u{2}dropped_messages\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2431,6 +2487,7 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.budgetMicroUsd) }()
+      case 160: try { try decoder.decodeRepeatedUInt64Field(value: &self.droppedMessages) }()
       default: break
       }
     }
@@ -2449,6 +2506,9 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.budgetMicroUsd != 0 {
       try visitor.visitSingularUInt64Field(value: self.budgetMicroUsd, fieldNumber: 4)
     }
+    if !self.droppedMessages.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.droppedMessages, fieldNumber: 160)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2457,6 +2517,7 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.step != rhs.step {return false}
     if lhs.version != rhs.version {return false}
     if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
+    if lhs.droppedMessages != rhs.droppedMessages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -123,6 +123,8 @@ public enum EventKind: UInt8, CaseIterable, Sendable {
     case approvalRequired = 10
     case breakerChanged = 11
     case approvalGiven = 12
+    /// The request of an approval wait has ended without an approval.
+    case approvalClosed = 21
 
     public var name: String {
         switch self {
@@ -138,6 +140,7 @@ public enum EventKind: UInt8, CaseIterable, Sendable {
         case .approvalRequired: "approval_required"
         case .breakerChanged: "breaker_changed"
         case .approvalGiven: "approval_given"
+        case .approvalClosed: "approval_closed"
         }
     }
 }

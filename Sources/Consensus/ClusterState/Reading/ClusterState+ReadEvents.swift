@@ -56,7 +56,7 @@ extension ClusterState {
             guard event.stepNumber > 0 else { return nil }
             payload = tables.steps[StepKey(task: key, step: event.stepNumber - 1, attempt: event.attempt)]?.result
         case .taskCreated, .taskExecutionStarted, .agentStarted, .taskCancelled, .memberChanged, .approvalRequired,
-            .approvalGiven, .breakerChanged:
+            .approvalGiven, .approvalClosed, .breakerChanged:
             payload = nil
         }
         return payload.flatMap { $0.sha256 == event.resultSha256 ? $0 : nil }

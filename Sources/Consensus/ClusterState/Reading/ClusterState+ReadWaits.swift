@@ -6,6 +6,7 @@ extension ClusterState {
         case message(CheckpointKey, CheckpointRecord)
         /// Names the child if any one of them was enough.
         case children(first: TaskKey?)
+        case decision(ApprovalDecision)
         case timeout
         case cancelled
     }
@@ -31,6 +32,9 @@ extension ClusterState {
 
     func outcome(of wait: WaitRecord, _ key: TaskKey, _ record: TaskRecord, atWall wall: UInt64) -> WaitOutcome? {
         if record.status == .cancelling { return .cancelled }
+        if wait.hasApproval, wait.approval.hasDecision {
+            return wait.approval.decision.code == .timedOut ? .timeout : .decision(wait.approval.decision)
+        }
         let due = dueWall(of: wait)
         // A message that came after the timeout is for the next wait, however late a worker continues this one.
         let messages = wait.topics.compactMap { firstMessage(on: $0, of: key) }.filter {

@@ -184,6 +184,7 @@ extension ClusterState {
             guard let steps = plannedSteps(key) else { return .specs }
             if row.record.stepsCompleted > steps { return .tasks }
             if row.record.approvals.contains(where: { $0.step >= steps }) { return .tasks }
+            if row.record.approvalWaits.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.jobs.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.suspensions.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.bindings.contains(where: { $0.step >= steps }) { return .tasks }

@@ -79,18 +79,19 @@ extension TaskRecord {
     fileprivate var runningDeadline: UInt64? { deadlineAt == 0 || deadlineElapsed == 0 ? nil : deadlineElapsed }
 
     private var canTimeOut: Bool {
-        !(suspensions.isEmpty && approvals.isEmpty) && !status.isTerminal && status != .cancelling
+        !(suspensions.isEmpty && approvals.isEmpty && approvalWaits.isEmpty) && !status.isTerminal
+            && status != .cancelling
     }
 
     fileprivate var runningCountdowns: [Countdown] {
         guard canTimeOut else { return [] }
-        let ofApprovals = approvals.filter { $0.code == .awaited && $0.hasCountdown }.map(\.countdown)
+        let ofApprovals = openApprovals.filter(\.hasCountdown).map(\.countdown)
         return suspensions.filter(\.hasCountdown).map(\.countdown) + ofApprovals
     }
 
     fileprivate var firstTimeoutWall: UInt64? {
         guard canTimeOut else { return nil }
-        let times = suspensions.map(\.dueWall) + approvals.filter { $0.code == .awaited }.map(\.dueWall)
+        let times = suspensions.map(\.dueWall) + openApprovals.map(\.dueWall)
         return times.filter { $0 != 0 }.min()
     }
 

@@ -10,6 +10,8 @@ extension LeasedStep {
         /// Also true if the name is still free.
         package let isPending: Bool
         package let isReady: Bool
+        /// It waits for an approval whose request was withdrawn.
+        package let needsRequest: Bool
         package let millisecondsLeft: UInt64?
     }
 
@@ -21,9 +23,11 @@ extension LeasedStep {
         let row = stored ?? CheckpointRecord()
         let due = state.dueWall(of: row.wait)
         let now = max(wallTime, state.wallTimeMicroseconds)
+        let isReady = state.isReady(row.wait, of: current.task, atWall: now)
+        let isOpen = current.task.record.hasOpenRequest(forWait: name, step: token.step)
         return WaitStatus(
             row: row, revision: current.task.revision, isPending: stored == nil || row.details.contentCode == .pending,
-            isReady: state.isReady(row.wait, of: current.task, atWall: now),
+            isReady: isReady, needsRequest: row.wait.hasApproval && !isReady && !isOpen,
             millisecondsLeft: due.map { ($0 - min($0, now) + 999) / 1_000 })
     }
 
@@ -39,6 +43,21 @@ extension LeasedStep {
             else { continue }
             throw .invalid(field: "children", reason: "\(id) cannot start while this task holds their concurrency_key")
         }
+    }
+
+    /// A child that has left the state is known by the checkpoint that has started it.
+    package func requireChild(_ id: String) async throws(WorkerError) {
+        let state = try await cluster.acknowledgedState()
+        let child = TaskKey(tenant: key.tenant, id: id).flatMap { state.task($0) }
+        if child?.record.lineage.ancestors.first == key.id { return }
+        for step in job.task.spec.steps.indices {
+            if state.checkpoints(of: key, step: UInt32(step), after: "").contains(where: {
+                $0.record.child.taskID == id
+            }) {
+                return
+            }
+        }
+        throw .invalid(field: "cancel_child", reason: "\(id) is not a child of this task")
     }
 
     /// An attached child cannot start while an unfinished ancestor holds its concurrency key.

@@ -60,6 +60,8 @@ package struct LeasedStep: Sendable {
             let topics = Limits.version1.waitsPerSuspension
             return .invalid(
                 field: "wait", reason: "must name waits of this step, each once, with at most \(topics) topics in all")
+        case .invalid(field: "open_approvals"):
+            return .tooLarge("a task can have \(Limits.version1.openApprovalsPerTask) open approvals")
         case .tooMany(let limit): return .tooLarge("a task can have \(limit) checkpoints")
         case .tooLarge(let limit):
             let subject =

@@ -11,7 +11,7 @@ import Telemetry
 package struct ChildSubmission: Sendable {
     package static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "deadline_seconds", "max_attempts",
-        "budget_usd", "secret", "concurrency_key", "concurrency_limit",
+        "budget_usd", "secret", "concurrency_key", "concurrency_limit", "on_deadline",
     ]
 
     let submission: TaskSubmission

@@ -29,6 +29,9 @@ extension TaskDraft {
         case "deadline_seconds": deadline(value)
         case "max_attempts": attempts(value)
         case "budget_usd": budget(value)
+        case "on_deadline":
+            spec.cancelsAtDeadline = value.stringValue == "cancel"
+            if !spec.cancelsAtDeadline, value.stringValue != "fail" { refuse(field, "must be fail or cancel") }
         case "on_budget":
             spec.asksForBudget = value.stringValue == "approval"
             if !spec.asksForBudget, value.stringValue != "fail" { refuse(field, "must be fail or approval") }

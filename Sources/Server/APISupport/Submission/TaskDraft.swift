@@ -33,7 +33,7 @@ struct TaskDraft {
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
         "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection", "secret",
         "baseline_task_id", "callback_url", "callback_secret", "run_at", "concurrency_key", "concurrency_limit", "team",
-        "on_budget",
+        "on_budget", "on_deadline",
     ]
 
     struct Accepted {
@@ -111,6 +111,7 @@ struct TaskDraft {
         for field in ["title", "task_type"] where !members.contains(where: { $0.name == field }) {
             refuse(field, "is required")
         }
+        if spec.cancelsAtDeadline, spec.deadlineMilliseconds == 0 { refuse("on_deadline", "needs deadline_seconds") }
         if spec.asksForBudget, spec.budgetMicroUsd == 0 { refuse("on_budget", "needs a budget_usd") }
         if spec.concurrencyKey.isEmpty, spec.concurrencyLimit > 0 {
             refuse("concurrency_limit", "needs a concurrency_key")

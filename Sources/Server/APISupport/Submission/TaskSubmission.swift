@@ -57,7 +57,8 @@ package final class TaskSubmission: RequestHandler {
         return answer
     }
 
-    package func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> TaskCommands.Accepted {
+    package func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> TaskCommands.Accepted
+    {
         let submissions = commands.submissions
         // A repeated request takes no room, and gets its first outcome under any load.
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
@@ -106,6 +107,9 @@ package final class TaskSubmission: RequestHandler {
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "concurrency_key") }
         if spec.asksForBudget { try cluster.state.require(version: ClusterState.budgetChangesSince, for: "on_budget") }
+        if spec.cancelsAtDeadline {
+            try cluster.state.require(version: ClusterState.agentControlSince, for: "on_deadline")
+        }
         if let feature = draft.newFeature {
             try cluster.state.require(version: ClusterState.journalSince, for: feature)
         }

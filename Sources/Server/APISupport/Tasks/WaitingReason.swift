@@ -42,13 +42,14 @@ package struct WaitingReason: Equatable {
     package init?(_ task: TaskView, in state: ClusterState, now: ClusterMoment, workers: WorkerPresence) {
         let record = task.record
         guard !task.status.isTerminal, task.status != .cancelling else { return nil }
-        let awaited = record.approvals.filter { $0.code == .awaited }
+        let awaited = record.openApprovals
         if !record.revocation.isEmpty {
             kind = .held
             message = "Held because \(record.revocation). An administrator can reassign or cancel it."
         } else if !awaited.isEmpty {
-            let steps = awaited.map { task.spec.steps[Int($0.step)].id }.joined(separator: ", ")
-            (kind, message) = (.approval, "Waiting for approval of \(awaited.count == 1 ? "step" : "steps") \(steps).")
+            let steps = Set(awaited.map(\.step)).sorted().map { task.spec.steps[Int($0)].id }
+            kind = .approval
+            message = "Waiting for approval of \(steps.count == 1 ? "step" : "steps") \(steps.joined(separator: ", "))."
             until = awaited.compactMap { state.dueWall(of: $0) }.min().map { WallTime(unsigned: $0) }
         } else if let job = record.jobs.first(where: { !$0.hasLease }) {
             if job.resumeAt != 0 {

@@ -56,7 +56,7 @@ enum EventChannel: Hashable, Sendable {
     static func channels(of event: EventRecord) -> [EventChannel] {
         switch event.kind {
         case .taskCreated, .taskExecutionStarted, .taskCompleted, .taskFailed, .taskCancelled, .approvalRequired,
-            .approvalGiven:
+            .approvalGiven, .approvalClosed:
             [.tasks, .task(event.taskID)]
         case .agentStarted, .agentCompleted, .agentFailed: [.agents, .task(event.taskID)]
         case .memberChanged: [.cluster]

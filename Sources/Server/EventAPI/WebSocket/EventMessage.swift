@@ -121,7 +121,16 @@ struct EventMessage: Sendable {
             json.field("step", record.stepID)
             json.field("agent", record.agent)
             json.field("subject", record.summary.isEmpty ? nil : record.summary)
+            if !record.request.isEmpty { json.field("request", record.request) }
+        case .approvalClosed:
+            json.field("step", record.stepID)
+            json.field("agent", record.agent)
+            json.field("request", record.request)
+            json.field("outcome", record.decisionCode.name)
+            json.field("decided_by", record.decidedBy.isEmpty ? nil : record.decidedBy)
+            json.field("reason", record.summary.isEmpty ? nil : record.summary)
         case .approvalGiven:
+            if !record.request.isEmpty { json.field("request", record.request) }
             json.field("step", record.stepID)
             json.field("agent", record.agent)
             json.field("decided_by", record.decidedBy)
@@ -150,7 +159,8 @@ struct EventMessage: Sendable {
         let record = event.record
         switch event.kind {
         case .agentCompleted, .agentFailed, .taskCompleted, .taskFailed, .taskCancelled: break
-        case .taskCreated, .taskExecutionStarted, .agentStarted, .approvalRequired, .approvalGiven, .memberChanged,
+        case .taskCreated, .taskExecutionStarted, .agentStarted, .approvalRequired, .approvalGiven, .approvalClosed,
+            .memberChanged,
             .breakerChanged:
             return
         }

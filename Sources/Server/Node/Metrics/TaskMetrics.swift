@@ -83,7 +83,7 @@ struct TaskMetrics: Sendable {
         case .taskFailed: "failed"
         case .taskCancelled: "cancelled"
         case .taskCreated, .taskExecutionStarted, .agentStarted, .agentCompleted, .agentFailed, .approvalRequired,
-            .approvalGiven, .memberChanged, .breakerChanged:
+            .approvalGiven, .approvalClosed, .memberChanged, .breakerChanged:
             nil
         }
     }

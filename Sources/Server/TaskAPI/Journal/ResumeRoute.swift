@@ -15,18 +15,26 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
     private let commands: TaskCommands
     private let journal: JournalRecorder
     private let resumes: Counter
+    private let drops: Counter
 
     package init(_ context: APIContext, commands: TaskCommands, journal: JournalRecorder) {
         self.context = context
         self.commands = commands
         self.journal = journal
         resumes = context.registry.counter("amas_tasks_resumed_total", help: "Failed tasks resumed through this node.")
+        drops = context.registry.counter(
+            "amas_task_messages_dropped_total", help: "Messages that resumes dropped through this node.")
     }
 
     package var schemas: [NamedSchema] {
         let fields: [String: JSONValue] = [
             "from": Schemas.text(1...Limits.version1.checkpointNameBytes), "step": Schemas.text(1...limits.stepIDBytes),
             "version": Schemas.workerVersion, "budget_usd": Schemas.dollars,
+            "drop_messages": [
+                "type": "array", "items": Schemas.text(matching: "^message[.][0-9a-f]{1,16}$", example: "message.1"),
+                "maxItems": .integer(Int64(Limits.version1.droppedMessagesPerResume)),
+                "description": "IDs of journal entries. A wait that has received one is discarded, as with `from`.",
+            ],
         ]
         return [("Resumption", Schemas.object(fields, isClosed: true))]
     }
@@ -48,19 +56,23 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
 
     private func resume(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
-        var fields = try fields(of: call, known: ["from", "step", "version", "budget_usd"])
+        var fields = try fields(of: call, known: ["from", "step", "version", "budget_usd", "drop_messages"])
         var command = ExecuteTask()
         command.apiKey = call.caller.grant(in: cluster.state).apiKey
         command.resumption.from = fields.text("from", 1...Limits.version1.checkpointNameBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
         command.resumption.version = fields.workerVersion() ?? ""
         command.resumption.budgetMicroUsd = try fields.newBudget(limits, in: cluster.state)
+        command.resumption.droppedMessages = Self.droppedMessages(&fields)
         try fields.check()
         if step != nil, command.resumption.from.isEmpty {
             throw .invalid("step", "needs from; without it, every step that has not completed is resumed")
         }
         let state = try await newest()
         try state.require(version: ClusterState.journalSince, for: "resuming a task")
+        if !command.resumption.droppedMessages.isEmpty {
+            try state.require(version: ClusterState.agentControlSince, for: "drop_messages")
+        }
         let task = try await commands.tasks.document(key, state, isStrong: true)
         if !command.resumption.from.isEmpty { command.resumption.step = try ordinal(ofStep: step, in: task) }
         command.taskID = key.id
@@ -77,15 +89,28 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         }
         do throws(Problem) {
             let accepted = try await commands.propose(Provable(.execute(command)), call)
-            if !accepted.isReplayed { resumes.increment() }
+            if !accepted.isReplayed {
+                resumes.increment()
+                drops.increment(by: command.resumption.droppedMessages.count)
+            }
             return try await commands.triggered(accepted)
         } catch {
             if error.code == .wrongState { throw Self.notResumable(cluster.state.task(key)?.status ?? task.status) }
             if error.fields.contains(where: { $0.field == "budget_usd" }) {
                 throw .invalid("budget_usd", "is the new total, so it must be more than what has been spent")
             }
+            if error.fields.contains(where: { $0.field == "drop_messages" }) { throw Self.unknownMessage }
             throw error.fields.contains { $0.field == "from" } ? Self.unknownCheckpoint : error
         }
+    }
+
+    private static func droppedMessages(_ fields: inout BodyFields) -> [UInt64] {
+        let bounds = Limits.version1
+        let ids =
+            fields.texts("drop_messages", 1...bounds.identifierBytes, atMost: bounds.droppedMessagesPerResume) ?? []
+        let sequences = ids.compactMap { StateJournal.sequence(ofMessage: $0) }
+        if sequences.count < ids.count { fields.refuse("drop_messages", "must contain IDs of messages in the journal") }
+        return Set(sequences).sorted()
     }
 
     /// Only the team of a queue chooses the code that runs its steps.
@@ -114,6 +139,8 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         guard let parts = try await journal.resumeParts(of: task.key, in: state) else {
             throw Self.notResumable(task.status)
         }
+        let messages = Set(parts.flatMap(\.checkpoints).filter(\.record.hasMessage).map(\.record.message.sequence))
+        guard messages.isSuperset(of: resumption.droppedMessages) else { throw Self.unknownMessage }
         guard !resumption.from.isEmpty else { return }
         let isKnown = parts.lazy.flatMap(\.checkpoints).contains { row in
             row.step == resumption.step && !row.isApproval && row.record.sequence > 0
@@ -121,6 +148,11 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         }
         guard isKnown else { throw Self.unknownCheckpoint }
     }
+
+    private static let unknownMessage = Problem.invalid(
+        "drop_messages",
+        "must name messages that are unread, or that a step has received which has not completed; the journal lists them"
+    )
 
     private static let unknownCheckpoint = Problem.invalid(
         "from",

@@ -49,7 +49,7 @@ extension Schemas {
             "level": nullable(string), "checkpoint": nullable(string), "message": string,
             "resumed_by": string, "discarded": integer, "count": integer,
             "topics": list(of: string), "children": integer, "until": nullable(time), "task_id": string,
-            "detached": boolean, "sent_by": string,
+            "detached": boolean, "sent_by": string, "dropped_by": string, "approval": string,
             "version": nullable(string), "from_version": nullable(string), "forced": boolean, "moved_by": string,
         ])
 }

@@ -74,6 +74,10 @@ extension Schemas {
             "depends_on": taskIDs,
             "auto_execute": ["type": "boolean", "default": true],
             "deadline_seconds": amount(upTo: limits.deadlineSeconds),
+            "on_deadline": [
+                "type": "string", "enum": ["fail", "cancel"],
+                "description": "With cancel, the deadline cancels the task, so that its agents can compensate.",
+            ],
             "max_attempts": whole(1...Int(limits.maxAttempts)),
             "budget_usd": dollars,
             "on_budget": [
@@ -180,18 +184,19 @@ extension Schemas {
         "completed_at": nullable(time),
         "checkpoints": ["type": "integer", "description": "The checkpoints that the step has; 0 once it has ended."],
         "job": nullable(record(["queue": string, "worker": nullable(string), "claims": integer])),
-        "approval": nullable(
-            record([
-                "request": nullable(string),
-                "state": ["type": "string", "enum": ["awaited", "approved", "rejected"]], "subject": nullable(string),
-                "parameters": [
-                    "type": ["object", "null"],
-                    "description":
-                        "The step's own parameters, or the details of its request. Returned while approval is pending.",
-                ],
-                "decided_by": nullable(string), "reason": nullable(string), "asked_at": nullable(time),
-                "decided_at": nullable(time), "budget_usd": nullable(number),
-            ])),
+        "approval": nullable(stepApproval), "open_approvals": list(of: stepApproval),
+    ])
+
+    private static let stepApproval = record([
+        "request": nullable(string),
+        "state": ["type": "string", "enum": ["awaited", "approved", "rejected"]], "subject": nullable(string),
+        "parameters": [
+            "type": ["object", "null"],
+            "description":
+                "The step's own parameters, or the details of its request. Returned while approval is pending.",
+        ],
+        "decided_by": nullable(string), "reason": nullable(string), "asked_at": nullable(time),
+        "decided_at": nullable(time), "budget_usd": nullable(number),
     ])
 
     private static let progress = record([

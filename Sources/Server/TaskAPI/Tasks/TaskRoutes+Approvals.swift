@@ -26,7 +26,7 @@ extension TaskRoutes {
         var command = StepDecided()
         command.taskID = key.id
         do throws(Problem) {
-            command.stepID = try await waitingStep(of: key, named: step)
+            command.stepID = try await waitingStep(of: key, named: step, request: request)
         } catch {
             return try await commands.triggered(commands.firstOutcome(under: idempotency(call), call, despite: error))
         }
@@ -42,6 +42,8 @@ extension TaskRoutes {
         case .rejected(.invalid(field: "budget_usd")):
             throw .invalid(
                 "budget_usd", "needs a request for a higher budget, and must cover what is spent and the next call")
+        case .rejected(.invalid(field: "request")):
+            throw .invalid("request", "is required because several requests are open; the task's progress lists them")
         case .rejected(.stale): throw Problem(.wrongState, "the step is awaiting approval of another request")
         case .rejected(.wrongState): throw Problem(.wrongState, "the step is not awaiting approval")
         case .rejected(let rejection): throw refusal(rejection)
@@ -49,11 +51,14 @@ extension TaskRoutes {
     }
 
     /// Where only one waits it need not be named.
-    private func waitingStep(of key: TaskKey, named name: String?) async throws(Problem) -> String {
+    private func waitingStep(of key: TaskKey, named name: String?, request: String) async throws(Problem) -> String {
         if let name { return name }
         let state = try await newest()
         guard let view = state.task(key) else { throw refusal(.unknownTask) }
-        let waiting = view.record.approvals.filter { $0.code == .awaited }.map { view.spec.steps[Int($0.step)].id }
+        if let wait = view.record.approvalWaits.first(where: { $0.request == request }) {
+            return view.spec.steps[Int(wait.step)].id
+        }
+        let waiting = Set(view.record.openApprovals.map(\.step)).sorted().map { view.spec.steps[Int($0)].id }
         guard let first = waiting.first else { throw Problem(.wrongState, "no step of the task is awaiting approval") }
         guard waiting.count == 1 else {
             throw .invalid(

@@ -7,6 +7,12 @@ import Orchestration
 import Storage
 import Telemetry
 
+private struct ShownApproval: Sendable {
+    let record: ApprovalRecord
+    /// JSON. Nil if there are none, or the caller may not read them.
+    let parameters: [UInt8]?
+}
+
 extension TaskRoutes {
     /// `GET /api/v1/tasks/{task_id}/progress`
     func readProgress(_ call: Call) async throws(Problem) -> Answer {
@@ -17,7 +23,7 @@ extension TaskRoutes {
         let tick = document.status.isTerminal ? nil : progress.latest(key, attempt: document.execution.attempt)
         let percent = percent(document, state.task(key), tick)
         let elapsed = elapsedMilliseconds(document)
-        let parameters = await awaitedParameters(of: key, in: state, call)
+        let awaited = await openApprovals(of: key, in: state, call)
         let checkpoints = document.plan.indices.map { state.checkpoints(of: key, step: UInt32($0)) }
         let waits = checkpoints.joined().filter {
             $0.record.details.contentCode == .pending && !document.status.isTerminal
@@ -34,7 +40,8 @@ extension TaskRoutes {
                 let ordinal = UInt32(element.offset)
                 element.element.write(
                     to: &json, in: document, execution: executions.first { $0.step == ordinal },
-                    approval: record?.approval(ofStep: ordinal), parameters: parameters[ordinal],
+                    lastApproval: record?.approval(ofStep: ordinal),
+                    awaited: awaited.filter { $0.record.step == ordinal },
                     job: record?.job(ofStep: ordinal), checkpoints: checkpoints[element.offset],
                     isSuspended: record?.suspensions.contains { $0.step == ordinal } == true)
             }
@@ -56,27 +63,24 @@ extension TaskRoutes {
         return answer
     }
 
-    /// What is to be decided on: the parameters of the steps that wait for a person, as JSON.
-    private func awaitedParameters(of key: TaskKey, in state: ClusterState, _ call: Call) async -> [UInt32: [UInt8]] {
-        guard let view = state.task(key) else { return [:] }
-        let awaited = view.record.approvals.filter { $0.code == .awaited }
-        guard !awaited.isEmpty else { return [:] }
+    /// The open approvals, each with the parameters of its step or the details of its request.
+    private func openApprovals(of key: TaskKey, in state: ClusterState, _ call: Call) async -> [ShownApproval] {
+        guard let view = state.task(key) else { return [] }
+        let awaited = view.record.openApprovals
+        guard !awaited.isEmpty else { return [] }
         let showsDetails = await mayReadContent(ofTaskOf: view.spec.ownership, call)
         return await state.reading { state in
-            var parameters: [UInt32: [UInt8]] = [:]
-            for approval in awaited where !approval.hasBudget && (showsDetails || approval.request.isEmpty) {
-                let step = approval.step
-                let request = state.checkpoint(approval.request, of: key, step: step, isApproval: true)
-                let payload = request?.value ?? view.spec.steps[Int(step)].parameters
-                if !payload.isEmpty { parameters[step] = try? state.content(of: payload) }
+            awaited.map { approval -> ShownApproval in
+                let payload = state.details(of: approval, in: key) ?? view.spec.steps[Int(approval.step)].parameters
+                let isShown = !approval.hasBudget && (showsDetails || approval.request.isEmpty) && !payload.isEmpty
+                return ShownApproval(record: approval, parameters: isShown ? try? state.content(of: payload) : nil)
             }
-            return parameters
         }
     }
 
     /// What it does now, or the step that waits for a person.
     private func currentStep(_ steps: [StepView], _ view: TaskView?, _ tick: ProgressBoard.Tick?) -> String? {
-        if let awaited = view?.record.approvals.first(where: { $0.code == .awaited }) {
+        if let awaited = view?.record.openApprovals.first {
             return steps.first { $0.ordinal == awaited.step }?.plan.id
         }
         return tick?.step ?? steps.first { $0.status == .running }?.plan.id
@@ -115,16 +119,16 @@ extension TaskRoutes {
 extension StoredTask.PlannedStep {
     /// - Parameters:
     ///   - execution: its newest attempt in the current run.
-    ///   - parameters: its own, as JSON, while somebody has to decide on them.
+    ///   - awaited: its open approvals.
     fileprivate func write(
-        to json: inout JSONWriter, in task: StoredTask, execution: StoredExecution?, approval: ApprovalRecord?,
-        parameters: [UInt8]?, job: JobRecord?, checkpoints: [CheckpointView], isSuspended: Bool
+        to json: inout JSONWriter, in task: StoredTask, execution: StoredExecution?, lastApproval: ApprovalRecord?,
+        awaited: [ShownApproval], job: JobRecord?, checkpoints: [CheckpointView], isSuspended: Bool
     ) {
         json.object { json in
             json.field("id", id)
             json.field("agent", agent)
             json.field("needs", strings: needs.map { task.plan[Int($0)].id })
-            let isWaiting = approval?.code == .awaited
+            let isWaiting = lastApproval?.code == .awaited || isSuspended && !awaited.isEmpty
             let status = job?.hasLease == false || isSuspended ? nil : execution?.status.name
             json.field("status", isWaiting ? TaskStatus.waitingApproval.name : status ?? "pending")
             json.field("checkpoints", checkpoints.count { !$0.isApproval && !$0.record.isModelResponse })
@@ -142,7 +146,13 @@ extension StoredTask.PlannedStep {
             json.field("started_at", execution?.startedAt?.rfc3339)
             json.field("completed_at", execution?.completedAt?.rfc3339)
             json.name("approval")
-            if let approval { json.object { approval.write(to: &$0, parameters) } } else { json.null() }
+            if let approval = awaited.first?.record ?? lastApproval {
+                json.object { approval.write(to: &$0, awaited.first?.parameters) }
+            } else {
+                json.null()
+            }
+            json.name("open_approvals")
+            json.array(of: awaited) { json, shown in json.object { shown.record.write(to: &$0, shown.parameters) } }
         }
     }
 }

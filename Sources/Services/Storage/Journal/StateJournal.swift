@@ -88,7 +88,11 @@ public struct StateJournal: Sendable {
             position = Self.position(ofAttempt: record.attempt, step: step, claimedWall: record.details.startedWall)
         case .approved, .rejected, .undecided:
             kind = .approval
-            position = JournalEntry.Position(start(of: record), id: "approval.\(step).\(record.attempt)")
+            // One attempt can have many approval waits. The ID of each request ends with a number of its own.
+            let number = String(record.note.name.reversed().prefix { $0.isNumber }.reversed())
+            let suffix = record.note.isOfApprovalWait ? ".\(number)" : ""
+            position = JournalEntry.Position(start(of: record), id: "approval.\(step).\(record.attempt)\(suffix)")
+        case .messageDropped: return Self.row(ofMessageIn: record, step: 0)
         case .retriedError:
             kind = .checkpoint
             position = Self.position(of: record, step: step)
@@ -102,6 +106,12 @@ public struct StateJournal: Sendable {
             position: position ?? JournalEntry.Position(start(of: record), id: "\(kind.rawValue).\(record.sequence)"),
             endedAt: record.details.endedWall == 0 ? nil : WallTime(stored: record.details.endedWall), step: step,
             name: record.note.name, record: record)
+    }
+
+    /// The sequence of the message whose entry has this ID.
+    public static func sequence(ofMessage id: String) -> UInt64? {
+        let prefix = "message."
+        return id.hasPrefix(prefix) ? UInt64(id.dropFirst(prefix.count), radix: 16) : nil
     }
 
     /// It has the same position in the mailbox and in the wait that has received it.
@@ -140,6 +150,7 @@ public struct StateJournal: Sendable {
             return entry(row, name: row.name) { json in
                 json.field("topics", strings: wait.topics)
                 json.field("children", wait.childCount)
+                if wait.hasApproval { json.field("approval", wait.approval.name) }
                 json.field("until", wait.dueWall == 0 ? nil : WallTime(stored: wait.dueWall).rfc3339)
             }
         case .child:
@@ -148,7 +159,10 @@ public struct StateJournal: Sendable {
                 json.field("detached", row.record.child.isDetached)
             }
         case .message:
-            var entry = entry(row, name: row.name) { $0.field("sent_by", row.record.message.sentBy) }
+            var entry = entry(row, name: row.name) { json in
+                json.field("sent_by", row.record.message.sentBy)
+                if note.code == .messageDropped { json.field("dropped_by", note.actor) }
+            }
             if let envelope = try value(of: row, in: state), let sent = RawJSON.member("value", of: envelope) {
                 entry.content = policy.content(ofValue: Array(sent))
             }
@@ -223,12 +237,14 @@ public struct StateJournal: Sendable {
         case .approved: "approved"
         case .rejected: "rejected"
         case .undecided: row.endedAt == nil ? "awaited" : "interrupted"
+        case .messageDropped: "dropped"
         case .resumed, .moved, .gap, .UNRECOGNIZED: nil
         case .unspecified where row.kind == .message: row.record.hasWait ? "received" : "unread"
         case .unspecified where row.kind == .wait:
             switch row.record.wait.outcomeCode {
             case .message: "message"
             case .children: "children"
+            case .approval: "decided"
             case .timeout: "timeout"
             case .cancelled: "cancelled"
             case .undecided, .UNRECOGNIZED: row.endedAt == nil ? "waiting" : "interrupted"

@@ -90,11 +90,12 @@ enum NotificationSQL {
         return own + [others]
     }
 
-    /// Whatever happens to a step after the question answers it, or asks it again.
+    /// Any later event of a step ends its request. The request of an approval wait has events of its own.
     private static let isOpen = """
         (e.kind <> 'approval_required' OR NOT EXISTS (
             SELECT FROM task_events l WHERE l.tenant = e.tenant AND l.task_id = e.task_id AND l.revision > e.revision
                 AND (l.data ->> 'step_id' = e.data ->> 'step_id'
+                        AND l.data ->> 'request' IS NOT DISTINCT FROM e.data ->> 'request'
                     OR l.kind IN ('task_completed', 'task_failed', 'task_cancelled'))))
         """
 }

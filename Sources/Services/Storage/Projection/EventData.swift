@@ -20,7 +20,7 @@ enum EventData {
     }()
 
     static func text(of record: EventRecord) -> String {
-        if record.hasFailure || record.hasProvider || record.nodeStatusCode.rawValue != 0 {
+        if record.hasFailure || record.hasProvider || record.nodeStatusCode.rawValue != 0 || !record.request.isEmpty {
             return generalText(of: record)
         }
         let bytes = JSONWriter.document(capacity: 384 + record.summary.utf8.count) { json in

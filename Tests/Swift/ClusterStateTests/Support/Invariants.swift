@@ -206,8 +206,14 @@ enum Invariants {
             if paused.contains(key) != (record.resumeAt != 0) { problems.append("\(key) pauses for ever") }
             let awaited = record.approvals.filter { $0.code == .awaited }.map(\.step)
             if record.status == .waitingApproval {
-                if awaited.isEmpty { problems.append("\(key) waits for nobody") }
+                if record.openApprovals.isEmpty { problems.append("\(key) waits for nobody") }
                 if record.nodeID != 0 { problems.append("\(key) waits and has a node") }
+            }
+            for request in record.approvalWaits
+            where record.status == .cancelling
+                || state.currentStep(request.step, of: key, record)?.step.status != .running
+            {
+                problems.append("\(key) has the open request \(request.request) of a step that has ended")
             }
             for suspension in record.suspensions {
                 let waits = suspension.names.compactMap { state.checkpoint($0, of: key, step: suspension.step)?.wait }
