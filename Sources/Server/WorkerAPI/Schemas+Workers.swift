@@ -22,7 +22,8 @@ extension Schemas {
         ),
         ("WorkName", underLease(["name": checkpointName])), ("WorkLog", underLease(["lines": logLines])),
         ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
-        ("Job", record(jobFields)), ("Jobs", record(["jobs": list(of: reference("Job"))])),
+        ("Job", record(jobFields, optional: ["conversation": jobConversation])),
+        ("Jobs", record(["jobs": list(of: reference("Job"))])),
     ]
 
     /// An invalid body fails only its own call, so the elements can be anything.
@@ -146,7 +147,7 @@ extension Schemas {
                 "maxItems": .integer(Int64(Limits.version1.agents)),
                 "description": "Default: all agents of the queues.",
             ],
-            "protocol": whole(1...2), "version": workerVersion,
+            "protocol": whole(1...2), "version": workerVersion, "conversations": boolean,
             "features": boundedList(of: text(WorkRoutes.featureBytes), 0...WorkRoutes.featuresPerClaim),
             "worker": text(1...Limits.version1.nameBytes), "max": whole(1...Limits.version1.jobsPerClaim),
             "lease_seconds": [
@@ -187,7 +188,7 @@ extension Schemas {
                 ],
                 required: ["name"], isClosed: true),
             "release": ["const": true], "wait": boundedList(of: checkpointName, 1...Limits.version1.waitsPerSuspension),
-            "lines": logLines, "replay": replayOutcome,
+            "lines": logLines, "replay": replayOutcome, "conversation": conversationChange,
         ], required: ["lease"], isClosed: true,
         others: [
             "oneOf": [

@@ -84,6 +84,7 @@ extension ClusterState {
     func newJob(forStep step: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> JobRecord {
         var job = JobRecord()
         job.step = step
+        job.isTurn = spec.isTurn
         job.queue = spec.steps[Int(step)].queue
         markOffered(&job)
         job.dueAt =

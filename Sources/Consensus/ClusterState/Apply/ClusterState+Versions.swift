@@ -101,6 +101,8 @@ extension ClusterState {
 
     /// A reseal replaces the file of a large checkpoint by a copy, which earlier builds neither find nor keep.
     public static let resealSince: UInt32 = 13
+    /// Conversations and their turns.
+    public static let conversationsSince: UInt32 = 13
     /// Jumps of wall time are tracked, and a deadline passes during an outage.
     public static let clockJumpsSince: UInt32 = 13
     /// After a node death, a task counts as running only once its next node has reported the start.
@@ -127,6 +129,7 @@ extension ClusterState {
     public var keepsJournal: Bool { machineVersion >= Self.journalSince }
     public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
     public var keepsUsage: Bool { machineVersion >= Self.usageSince }
+    public var supportsConversations: Bool { machineVersion >= Self.conversationsSince }
     public var supportsRewrites: Bool { machineVersion >= Self.rewritesSince }
     public var supportsSuspensions: Bool { machineVersion >= Self.suspensionsSince }
     public var supportsReservations: Bool { machineVersion >= Self.reservationsSince }

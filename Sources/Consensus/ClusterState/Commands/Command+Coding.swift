@@ -33,6 +33,8 @@ extension Command {
         case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
         case _ where body?.changesBudget == true: ClusterState.budgetChangesSince
         case _ where body?.hasControlFields == true: ClusterState.agentControlSince
+        case .conversationDeleted: ClusterState.conversationsSince
+        case _ where body?.hasConversationFields == true: ClusterState.conversationsSince
         case .credentialPut(let command) where !command.spec.key.team.isEmpty: ClusterState.boundKeysSince
         case .heldTasksDecided(let command) where command.acceptsCallbacks: ClusterState.assigneesSince
         case .executeTask(let command) where command.archive.spec.isReassigned: ClusterState.assigneesSince
@@ -216,6 +218,17 @@ extension Command.OneOf_Body {
         case .executeTask(let command):
             command.resumption.budgetMicroUsd > 0 || command.archive.spec.asksForBudget
                 || command.archive.spec.hasOwnBudgetMicroUsd
+        default: false
+        }
+    }
+
+    fileprivate var hasConversationFields: Bool {
+        switch self {
+        case .submitTask(let command): command.hasTurn || command.spec.isTurn
+        case .executeTask(let command): command.archive.spec.isTurn
+        case .agentDefined(let command): command.spec.isConversation || command.spec.idleSeconds > 0
+        case .jobsClaimed(let command): command.supportsConversations
+        case .jobReported(let command): command.hasConversation
         default: false
         }
     }

@@ -137,6 +137,21 @@ extension ClusterState {
             guard let (key, record) = tables.budgets.restore(key: key, record: record) else { return false }
             indexes.keptBudgetChanged(key, from: nil, to: record)
             return true
+        case .conversations:
+            guard let (key, record) = tables.conversations.restore(key: key, record: record),
+                record.incarnation == key.value, record.name.isValid(limits),
+                record.tenant.utf8.count <= TaskKey.maximumTenantBytes
+            else { return false }
+            indexes.conversations.conversationChanged(from: nil, to: record)
+            return restorePayloads(of: record)
+        case .turns:
+            guard let (key, record) = tables.turns.restore(key: key, record: record), record.number == key.number
+            else { return false }
+            indexes.conversations.turnChanged(key, from: nil, to: record)
+            return restorePayloads(of: record)
+        case .historyItems:
+            guard let (_, record) = tables.historyItems.restore(key: key, record: record) else { return false }
+            return restorePayloads(of: record)
         case .replays:
             guard let (key, record) = tables.replays.restore(key: key, record: record), record.task != nil,
                 record.job.dueAt == key.value
@@ -207,6 +222,7 @@ extension ClusterState {
         for (key, sums) in checkpoints where tables.tasks[key]?.hasCounts(of: sums) != true { return .checkpoints }
         for (key, _) in tables.results.rows where !tables.tasks.rows.contains(key) { return .results }
         if !areStreamsConsistent { return .streams }
+        if !areConversationsConsistent { return .conversations }
         for (_, row) in tables.providers.rows where row.record.hasProbe && !isPresent(row.record.probe) {
             return .providers
         }

@@ -62,6 +62,7 @@ package struct LeasedStep: Sendable {
                 field: "wait", reason: "must name waits of this step, each once, with at most \(topics) topics in all")
         case .invalid(field: "open_approvals"):
             return .tooLarge("a task can have \(Limits.version1.openApprovalsPerTask) open approvals")
+        case .conversation(.full): return .tooLarge(ConversationRefusal.full.explanation)
         case .tooMany(let limit): return .tooLarge("a task can have \(limit) checkpoints")
         case .tooLarge(let limit):
             let subject =

@@ -46,6 +46,12 @@ package final class TaskSubmission: RequestHandler {
     package func submitTask(_ call: Call) async throws(Problem) -> Answer {
         let wait = try call.wait(limits: limits)
         let accepted = try await submit(call, under: try idempotency(call))
+        return try await respond(to: call, with: accepted, waiting: wait)
+    }
+
+    func respond(to call: Call, with accepted: TaskCommands.Accepted, waiting wait: UInt64?) async throws(Problem)
+        -> Answer
+    {
         var isWaitApplied = false
         if let wait { isWaitApplied = await tasks.waitUntilTerminal(accepted.key, seconds: wait) }
         let state = cluster.state
@@ -57,7 +63,8 @@ package final class TaskSubmission: RequestHandler {
         return answer
     }
 
-    package func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> TaskCommands.Accepted
+    package func submit(_ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName? = nil)
+        async throws(Problem) -> TaskCommands.Accepted
     {
         let submissions = commands.submissions
         // A repeated request takes no room, and gets its first outcome under any load.
@@ -76,17 +83,22 @@ package final class TaskSubmission: RequestHandler {
             throw problem
         }
         defer { if isGated { submissions.leave() } }
-        return try await checkAndPropose(call, under: idempotency)
+        return try await checkAndPropose(call, under: idempotency, to: conversation)
     }
 
     /// Not inlined, so that a rejected submission does not allocate this large async frame.
     @inline(never)
-    private func checkAndPropose(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem)
+    private func checkAndPropose(_ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName?)
+        async throws(Problem)
         -> TaskCommands.Accepted
     {
         var submission: SubmitTask
         do throws(Problem) {
-            submission = try await self.submission(call).command
+            if let conversation {
+                submission = try await turnSubmission(call, to: conversation)
+            } else {
+                submission = try await self.submission(call).command
+            }
         } catch {
             return try commands.firstOutcome(under: idempotency, call, despite: error)
         }
@@ -96,11 +108,12 @@ package final class TaskSubmission: RequestHandler {
 
     /// The checked task of a request's body, and whether it downloads a repository or a file.
     /// - Parameter parentScope: for a child task, what the agent of its parent may use.
-    func submission(_ call: Call, parentScope: TeamScope? = nil) async throws(Problem) -> (
+    func submission(_ call: Call, parentScope: TeamScope? = nil, isTurn: Bool = false) async throws(Problem) -> (
         command: SubmitTask, downloads: Bool
     ) {
         let draft = try await draft(call, seed: .random(in: 1 ... .max), parentScope)
         var spec = draft.spec
+        if isTurn { spec.isTurn = true } else { try refuseConversationAgents(in: spec, call) }
         spec.team = try team(draft.team, call)
         spec.apiKey = call.caller.grant(in: cluster.state).apiKey
         spec.separatesConcurrency = !spec.concurrencyKey.isEmpty && cluster.state.settings.separatesTeams

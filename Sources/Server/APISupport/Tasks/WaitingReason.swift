@@ -79,6 +79,9 @@ package struct WaitingReason: Equatable {
             until = state.dueWall(of: suspension).map { WallTime(unsigned: $0) }
         } else if task.status != .pending {
             return nil
+        } else if record.awaitsTurn {
+            kind = .dependencies
+            message = "Waiting for the earlier turns of its conversation."
         } else if record.isRestoring {
             (kind, message) = (.retry, "Waiting for its checkpoints to be read from PostgreSQL.")
         } else if record.held, case let time = task.spec.automation.runAtWall, time != 0 {

@@ -95,6 +95,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
             }
             return try await commands.triggered(accepted)
         } catch {
+            if error.detail == ConversationRefusal.superseded.explanation { throw error }
             if error.code == .wrongState { throw Self.notResumable(cluster.state.task(key)?.status ?? task.status) }
             if error.fields.contains(where: { $0.field == "budget_usd" }) {
                 throw .invalid("budget_usd", "is the new total, so it must be more than what has been spent")

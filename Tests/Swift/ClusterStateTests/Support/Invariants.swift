@@ -8,7 +8,7 @@ enum Invariants {
     static func check(_ state: ClusterState, _ context: @autoclosure () -> String) {
         let problems =
             indexProblems(state) + taskProblems(state) + waitingProblems(state) + tableProblems(state)
-            + providerProblems(state) + versionProblems(state)
+            + providerProblems(state) + versionProblems(state) + conversationProblems(state)
         #expect(problems.isEmpty, "\(context()): \(problems.joined(separator: "; "))")
     }
 
@@ -39,6 +39,7 @@ enum Invariants {
         for (key, _) in tables.work.rows {
             if case .release(let boot) = key.subject { indexes.releaseChanged(boot, isPending: true) }
         }
+        indexConversations(of: tables, in: &indexes)
         return indexes
     }
 
@@ -138,7 +139,7 @@ enum Invariants {
             let isWaiting =
                 record.status == .pending && record.routeCode != .withWorkers
                 && (record.held || !record.unmet.isEmpty || record.resumeAt != 0 || !record.awaitedPermit.isEmpty
-                    || record.isRestoring || !record.revocation.isEmpty)
+                    || record.isRestoring || record.awaitsTurn || !record.revocation.isEmpty)
             let places = [
                 queued.contains(key), onNode.contains(key), isWaiting, record.status == .waitingApproval,
                 record.status.isTerminal,
