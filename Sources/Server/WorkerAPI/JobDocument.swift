@@ -18,6 +18,7 @@ struct JobDocument {
     private let instructions: Instructions?
     private let features: [String]
     private let agent: AgentSpec?
+    private let turn: (key: String, number: UInt32)?
     private let deadline: WallTime?
     private let budgetLeft: UInt64?
     /// The task's parameters, with the step's own on top.
@@ -33,6 +34,7 @@ struct JobDocument {
         let (key, record) = (job.task.key, job.task.record)
         (self.job, self.lease) = (job, lease)
         agent = state.agent(tenant: key.tenant, id: job.plan.agent)?.record.spec
+        turn = state.turn(of: key).map { (key: $0.conversation.name.key, number: $0.turn.number) }
         deadline = state.deadlineWall(of: record).map { WallTime(unsigned: $0) }
         instructions = state.instructions(ofStep: job.record.step, of: job.task)
         features = state.supportsWorkerVersions ? ["divergence", "tool_spans"] : []
@@ -131,6 +133,13 @@ struct JobDocument {
                     "checkpoints", members: checkpoints.filter { !$0.view.isApproval }.map { ($0.view.name, $0.json) })
                 json.decisions("approvals", checkpoints.filter(\.view.isApproval), withSequence: false)
                 json.field("has_checkpoints", hasCheckpoints)
+                if let turn {
+                    json.name("conversation")
+                    json.object { json in
+                        json.field("key", turn.key)
+                        json.field("turn", turn.number)
+                    }
+                }
                 json.field("deferred", isDeferred)
                 json.field("parent_id", spec.lineage.ancestors.first)
                 json.field("replay_model_calls", agent?.replayModelCalls == true)

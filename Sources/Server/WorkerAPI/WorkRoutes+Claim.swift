@@ -28,7 +28,9 @@ extension WorkRoutes {
     private var waiters: ClaimWaiters { workers.waiters }
 
     func claim(_ call: Call) async throws(Problem) -> Answer {
-        let known = ["queues", "worker", "agents", "max", "lease_seconds", "protocol", "version", "features"]
+        let known = [
+            "queues", "worker", "agents", "max", "lease_seconds", "protocol", "version", "features", "conversations",
+        ]
         var fields = try fields(of: call, known: known)
         fields.require("queues")
         var command = JobsClaimed()
@@ -44,12 +46,16 @@ extension WorkRoutes {
         let features = fields.texts("features", Self.featureBytes, atMost: Self.featuresPerClaim) ?? []
         // Every dry replay is for a version.
         command.supportsDryReplay = !command.version.isEmpty && features.contains("dry_replay")
+        command.supportsConversations = fields.flag("conversations") == true && command.isProtocolTwo
         try fields.check()
         if command.isProtocolTwo || !command.agents.isEmpty, !cluster.state.keepsJournal {
             try await newest().require(version: ClusterState.journalSince, for: "a claim with agents or protocol 2")
         }
         if !command.version.isEmpty, !cluster.state.supportsWorkerVersions {
             try await newest().require(version: ClusterState.workerVersionsSince, for: "a claim with a version")
+        }
+        if command.supportsConversations, !cluster.state.supportsConversations {
+            try await newest().require(version: ClusterState.conversationsSince, for: "a claim with conversations")
         }
         for queue in command.queues { try require(queue, call.caller) }
         let permitted = try QueueAccess(call.caller, in: cluster.state).restricting(command)

@@ -21,9 +21,9 @@ extension WorkRoutes {
     func complete(_ call: Call) async throws(Problem) -> Answer {
         let known = [
             "lease", "result", "summary", "output", "quality", "error", "approval", "release", "wait", "lines",
-            "replay",
+            "replay", "conversation",
         ]
-        let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["result"])
+        let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["result", "conversation"])
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
@@ -60,6 +60,7 @@ extension WorkRoutes {
             throw .invalid(
                 others.first ?? "result", "give exactly one of result, error, approval, wait, release and replay")
         }
+        guard isResult || body["conversation"] == nil else { throw .invalid("conversation", "needs a result") }
         if let replay = body["replay"] { return try replayOutcome(replay) }
         if let error = body["error"] { return try failure(error) }
         if let approval = body["approval"] { return .approval(try request(approval, call)) }
@@ -84,7 +85,8 @@ extension WorkRoutes {
             WorkerResult(
                 data: journal.policy.redacted(json: Array(value)), summary: summary.map(redact),
                 output: output.map(redact),
-                text: text?.storable, quality: quality))
+                text: text?.storable, quality: quality),
+            conversation: try conversationChange(body["conversation"], call))
     }
 
     static func checkSize(of value: ArraySlice<UInt8>, _ subject: String) throws(Problem) {

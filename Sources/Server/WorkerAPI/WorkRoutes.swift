@@ -57,7 +57,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     /// Removes from a result what the privacy policy does not let the cluster store.
     var redact: @Sendable (String) -> String { journal.policy.redact }
 
-    package var schemas: [NamedSchema] { Schemas.work + Schemas.waits }
+    package var schemas: [NamedSchema] { Schemas.work + Schemas.waits + Schemas.turns }
 
     package var routes: [Route] {
         let stale = Route.Response(409, "The lease has ended: stop working on the step.", schema: "Problem")
@@ -127,6 +127,12 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             route(
                 "value", "read_value", "Get the value of one checkpoint.", body: "WorkName",
                 [.init(200, "The value.", schema: "AnyValue"), Self.missing, stale, lost], readValue),
+            route(
+                "conversation", "read_turn", "Get the message and the conversation's state for a leased turn.",
+                body: "WorkLease", [.init(200, "The turn.", schema: "LeasedTurn"), stale], readConversation),
+            route(
+                "history", "read_turn_history", "Get a part of the conversation's history for a leased turn.",
+                body: "WorkHistory", [.init(200, "The items.", schema: "WorkHistoryPage"), stale], readHistory),
             route(
                 "upload", "download_upload", "Download an upload that the leased step's task names.",
                 body: "WorkUpload",

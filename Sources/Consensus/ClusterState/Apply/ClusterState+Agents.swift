@@ -81,6 +81,8 @@ extension ClusterState {
             return "spec.child_task_types"
         }
         if spec.cancelGraceSeconds > limits.cancelGraceSeconds { return "spec.cancel_grace_seconds" }
+        if spec.isConversation, spec.queue.isEmpty { return "spec.conversation" }
+        if spec.idleSeconds > ConversationLimits.idleSeconds { return "spec.idle_seconds" }
         if spec.model.utf8.count > limits.nameBytes { return "spec.model" }
         if spec.tools.count > limits.agentTools || (spec.tools + spec.mcpTools).isEmpty == spec.queue.isEmpty
             || !spec.tools.allSatisfy({ isName($0, limits.identifierBytes) })

@@ -138,6 +138,7 @@ extension ClusterState {
             let key = command.hasIdempotency ? command.idempotency : nil
             return once(under: key, making: command.changes.first?.id ?? "") { $0.apply(command) }
         case .taskDeleted(let command): return apply(command)
+        case .conversationDeleted(let command): return apply(command)
         case .retentionAdvanced(let command): return apply(command)
         case .tasksExpired(let command): return apply(command)
         case .jobsClaimed(let command): return apply(command)

@@ -32,6 +32,7 @@ extension ClusterState {
     /// Removes what outlives a task in the state.
     private mutating func removeReferences(to key: TaskKey) {
         removeDeadLetter(key)
+        removeTurn(of: key)
         tables.feedback.remove(key, &entry.changes)
         while let document = firstDocument(of: key) { removeDocument(document) }
     }
@@ -86,8 +87,10 @@ extension ClusterState {
         let after = max(work.throughRevision, work.deletionCursor)
         let start = OutboxKey(revision: after, task: TaskKey(beforeTasksOf: ""))
         for place in indexes.deletions.from(start) where place.revision > after {
-            guard entry.movesLeft > 0 else { return false }
-            entry.movesLeft -= 1
+            // The erasure of a conversation deletes several tasks in one revision, which the cursor cannot split.
+            let continuesRevision = supportsConversations && place.revision == work.deletionCursor
+            guard entry.movesLeft > 0 || continuesRevision else { return false }
+            entry.movesLeft = max(0, entry.movesLeft - 1)
             guard var record = tables.deletions[place.task] else { preconditionFailure("the index names deletions") }
             record.isPersisted = false
             putDeletion(record, at: place.task)

@@ -34,6 +34,7 @@ extension ClusterState {
         if command.hasResumption, let rejection = rejection(of: command.resumption, key, record, spec, isLive: isLive) {
             return .rejected(rejection)
         }
+        if let rejection = turnRejection(of: command, key, spec) { return .rejected(rejection) }
         let dependencies = examineDependencies(of: spec, tenant: key.tenant, evidence: command.evidence)
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }
         let needed = reservation(for: spec) + (isLive ? 0 : entry.bodyBytes + Indexes.taskOverheadBytes)
@@ -52,6 +53,7 @@ extension ClusterState {
         adoptKeptBudget(of: key, &record, &spec)
         if isLive { tables.specs.unpack([key]) } else { revive(key, &record, spec) }
         if command.hasResumption {
+            resumeTurn(of: key)
             resume(&record, at: key, by: command, isLive: isLive)
         } else if isHeld {
             record.held = false

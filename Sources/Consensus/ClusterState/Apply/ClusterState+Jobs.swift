@@ -147,6 +147,11 @@ extension ClusterState {
         {
             report.clearFinish()
         }
+        let commitsTurn = spec.isTurn && report.outcomeCode == .completed
+        if commitsTurn { report.finishTurn() }
+        if command.hasConversation, let rejection = rejection(of: command.conversation, by: key, report) {
+            return .rejected(rejection)
+        }
         if case .uploaded? = report.result.content { return .rejected(.invalid(field: "result")) }
         if let rejection = rejection(ofContent: report, key, record, spec) { return .rejected(rejection) }
         guard command.forgotten.count <= limits.forgottenErrors else { return .rejected(.invalid(field: "forget")) }
@@ -179,6 +184,7 @@ extension ClusterState {
         }
         if report.hasFinish {
             if record.isOnNode { announceRelease(of: key, record) }
+            if commitsTurn { commitTurn(of: key, command.conversation) }
             finish(key, &record, spec, report.finish)
         } else {
             continuePlan(key, &record, spec)

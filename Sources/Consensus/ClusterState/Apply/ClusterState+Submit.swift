@@ -14,6 +14,9 @@ extension ClusterState {
         if isTaken(key) { return .rejected(.alreadyExists) }
         if let rejection = command.spec.rejection(limits, version: machineVersion) { return .rejected(rejection) }
         guard isBounded(command.evidence) else { return .rejected(.invalid(field: "evidence")) }
+        if command.hasTurn || command.spec.isTurn, let rejection = rejection(of: command.turn, command.spec) {
+            return .rejected(rejection)
+        }
         let dependencies = examineDependencies(of: command.spec, tenant: key.tenant, evidence: command.evidence)
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }
         let reservation = command.spec.autoExecute ? reservation(for: command.spec) : 0
@@ -23,11 +26,14 @@ extension ClusterState {
         }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
         let revision = accept(withTrace(command.spec), as: key, dependencies)
+        if command.hasTurn { addTurn(command.turn, as: key, from: command.spec.createdBy) }
         remember(idempotency, key, revision)
         return .task(key, revision)
     }
 
-    func isTaken(_ key: TaskKey) -> Bool { tables.tasks[key] != nil || tables.tombstones[key] != nil || isDeleted(key) }
+    func isTaken(_ key: TaskKey) -> Bool {
+        tables.tasks[key] != nil || tables.tombstones[key] != nil || isDeleted(key) || isTurn(key)
+    }
 
     /// The trace that the envelope carries becomes the task's, unless the proposer named one.
     private func withTrace(_ spec: TaskSpec) -> TaskSpec {
@@ -49,6 +55,7 @@ extension ClusterState {
         var record = TaskRecord()
         record.status = .pending
         record.held = !spec.autoExecute
+        record.awaitsTurn = spec.isTurn
         record.attempt = 1
         record.runAttempt = 1
         record.priority = spec.effectivePriority

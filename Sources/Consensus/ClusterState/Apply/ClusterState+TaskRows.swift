@@ -68,10 +68,12 @@ extension ClusterState {
         interruptSteps(of: key, &record)
         removeUploads(of: key)
         dropJobs(of: key, &record)
+        endTurn(of: key, record, as: status)
         closeJournal(of: key, &record, as: status)
         record.routeCode = .node
         record.status = status
         record.held = false
+        record.awaitsTurn = false
         record.revocation = ""
         record.unmet = []
         record.suspensions = []

@@ -18,6 +18,7 @@ extension ClusterState {
             if case .release(let boot) = key.subject { indexes.releaseChanged(boot, isPending: false) }
         }
         guard isCreated else { return }
+        continueConversations()
         evictUnderPressure()
         sendToWorkers()
         assignQueued()

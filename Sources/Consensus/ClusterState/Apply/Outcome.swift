@@ -67,6 +67,7 @@ public enum Rejection: Equatable, Sendable {
     case tooMany(limit: UInt64)
     /// The idempotency key had been used for the same request, and this is what that one made.
     case repeated(id: String)
+    case conversation(ConversationRefusal)
 }
 
 /// How outcomes are kept in the session table.
@@ -109,6 +110,7 @@ extension Outcome {
         static let lastAdministrator: UInt32 = 34
         static let tooMany: UInt32 = 35
         static let repeated: UInt32 = 36
+        static let conversation: UInt32 = 37
     }
 
     var record: OutcomeRecord {
@@ -177,6 +179,7 @@ extension Outcome {
         case .lastAdministrator: set(Code.lastAdministrator)
         case .tooMany(let limit): set(Code.tooMany, value: limit)
         case .repeated(let id): set(Code.repeated, subject: id)
+        case .conversation(let refusal): set(Code.conversation, value: refusal.rawValue)
         }
     }
 
@@ -237,6 +240,7 @@ extension Outcome {
         case Code.lastAdministrator: return .lastAdministrator
         case Code.tooMany: return .tooMany(limit: value)
         case Code.repeated: return .repeated(id: record.rejectionSubject)
+        case Code.conversation: return ConversationRefusal(rawValue: value).map { .conversation($0) }
         default: return nil
         }
     }

@@ -38,6 +38,7 @@ extension Rejection {
         case .lastAdministrator: "last_administrator"
         case .tooMany: "too_many"
         case .repeated: "replayed"
+        case .conversation: "conversation"
         }
     }
 }

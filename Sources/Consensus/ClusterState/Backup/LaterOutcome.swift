@@ -27,7 +27,9 @@ extension ClusterState {
         // All are removed first, so that the outcome of one does not wake or fail another.
         var removed: [(key: TaskKey, old: TaskRecord, new: TaskRecord)] = []
         for outcome in outcomes where outcome.hasFinished {
-            guard let key = outcome.task, let old = removeTask(key) else { continue }
+            guard let key = outcome.task, let old = tables.tasks[key] else { continue }
+            endTurn(of: key, old, as: outcome.status ?? .failed)
+            _ = removeTask(key)
             removeUploads(of: key)
             removeDocument(documentKey(key.tenant, DocumentName.start, key.id))
             if outcome.status != .failed { removeDeadLetter(key) }

@@ -985,6 +985,15 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .streamsWritten(newValue)}
   }
 
+  /// Conversations (since 13)
+  public var conversationDeleted: ConversationDeleted {
+    get {
+      if case .conversationDeleted(let v)? = _storage._body {return v}
+      return ConversationDeleted()
+    }
+    set {_uniqueStorage()._body = .conversationDeleted(newValue)}
+  }
+
   /// Versions of workers (since 13)
   public var queueDeployed: QueueDeployed {
     get {
@@ -1125,6 +1134,8 @@ public nonisolated struct Command: @unchecked Sendable {
     case childSpawned(ChildSpawned)
     case messageSent(MessageSent)
     case streamsWritten(StreamsWritten)
+    /// Conversations (since 13)
+    case conversationDeleted(ConversationDeleted)
     /// Versions of workers (since 13)
     case queueDeployed(QueueDeployed)
     case taskMoved(TaskMoved)
@@ -1490,40 +1501,55 @@ public nonisolated struct TaskArchive: Sendable {
   fileprivate var _spec: TaskSpec? = nil
 }
 
-public nonisolated struct SubmitTask: Sendable {
+public nonisolated struct SubmitTask: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var taskID: String = String()
+  public var taskID: String {
+    get {_storage._taskID}
+    set {_uniqueStorage()._taskID = newValue}
+  }
 
   public var spec: TaskSpec {
-    get {_spec ?? TaskSpec()}
-    set {_spec = newValue}
+    get {_storage._spec ?? TaskSpec()}
+    set {_uniqueStorage()._spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {self._spec != nil}
+  public var hasSpec: Bool {_storage._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {self._spec = nil}
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
 
   public var idempotency: IdempotencyKey {
-    get {_idempotency ?? IdempotencyKey()}
-    set {_idempotency = newValue}
+    get {_storage._idempotency ?? IdempotencyKey()}
+    set {_uniqueStorage()._idempotency = newValue}
   }
   /// Returns true if `idempotency` has been explicitly set.
-  public var hasIdempotency: Bool {self._idempotency != nil}
+  public var hasIdempotency: Bool {_storage._idempotency != nil}
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
-  public mutating func clearIdempotency() {self._idempotency = nil}
+  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
 
   /// About dependencies that have left the state (since 3).
-  public var evidence: [TaskEvidence] = []
+  public var evidence: [TaskEvidence] {
+    get {_storage._evidence}
+    set {_uniqueStorage()._evidence = newValue}
+  }
+
+  /// (since 13)
+  public var turn: TurnRequest {
+    get {_storage._turn ?? TurnRequest()}
+    set {_uniqueStorage()._turn = newValue}
+  }
+  /// Returns true if `turn` has been explicitly set.
+  public var hasTurn: Bool {_storage._turn != nil}
+  /// Clears the value of `turn`. Subsequent reads from it will return its default value.
+  public mutating func clearTurn() {_uniqueStorage()._turn = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _spec: TaskSpec? = nil
-  fileprivate var _idempotency: IdempotencyKey? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Runs a task that waits for it, or a terminal one again.
@@ -1777,11 +1803,22 @@ public nonisolated struct JobReported: Sendable {
   /// Checkpoints whose stored errors the next attempt does not raise again (since 12).
   public var forgotten: [String] = []
 
+  /// Only with the result of a turn (since 13).
+  public var conversation: ConversationChange {
+    get {_conversation ?? ConversationChange()}
+    set {_conversation = newValue}
+  }
+  /// Returns true if `conversation` has been explicitly set.
+  public var hasConversation: Bool {self._conversation != nil}
+  /// Clears the value of `conversation`. Subsequent reads from it will return its default value.
+  public mutating func clearConversation() {self._conversation = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _report: StepCompleted? = nil
+  fileprivate var _conversation: ConversationChange? = nil
 }
 
 /// A piece of a result that is larger than a command. The upload is known by task, epoch and digest; its result is seen by
@@ -2835,7 +2872,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{4}\u{8}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -3732,6 +3769,19 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .messageSent(v)
           }
         }()
+        case 153: try {
+          var v: ConversationDeleted?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationDeleted(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationDeleted(v)
+          }
+        }()
         case 160: try {
           var v: StreamsWritten?
           var hadOneofValue = false
@@ -4108,6 +4158,10 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .messageSent?: try {
         guard case .messageSent(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 152)
+      }()
+      case .conversationDeleted?: try {
+        guard case .conversationDeleted(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 153)
       }()
       case .streamsWritten?: try {
         guard case .streamsWritten(let v)? = _storage._body else { preconditionFailure() }
@@ -4857,48 +4911,97 @@ nonisolated extension TaskArchive: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension SubmitTask: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".SubmitTask"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}spec\0\u{1}idempotency\0\u{1}evidence\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}spec\0\u{1}idempotency\0\u{1}evidence\0\u{2}H\u{2}turn\0")
+
+  fileprivate class _StorageClass {
+    var _taskID: String = String()
+    var _spec: TaskSpec? = nil
+    var _idempotency: IdempotencyKey? = nil
+    var _evidence: [TaskEvidence] = []
+    var _turn: TurnRequest? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _taskID = source._taskID
+      _spec = source._spec
+      _idempotency = source._idempotency
+      _evidence = source._evidence
+      _turn = source._turn
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.evidence) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._evidence) }()
+        case 140: try { try decoder.decodeSingularMessageField(value: &_storage._turn) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.taskID.isEmpty {
-      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
-    }
-    try { if let v = self._spec {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._idempotency {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if !self.evidence.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.evidence, fieldNumber: 4)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._taskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 1)
+      }
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._idempotency {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._evidence.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._evidence, fieldNumber: 4)
+      }
+      try { if let v = _storage._turn {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: SubmitTask, rhs: SubmitTask) -> Bool {
-    if lhs.taskID != rhs.taskID {return false}
-    if lhs._spec != rhs._spec {return false}
-    if lhs._idempotency != rhs._idempotency {return false}
-    if lhs.evidence != rhs.evidence {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._taskID != rhs_storage._taskID {return false}
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._idempotency != rhs_storage._idempotency {return false}
+        if _storage._evidence != rhs_storage._evidence {return false}
+        if _storage._turn != rhs_storage._turn {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5308,7 +5411,7 @@ nonisolated extension StepCompleted: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{1}report\0\u{1}forgotten\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{1}report\0\u{1}forgotten\0\u{2}I\u{2}conversation\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5319,6 +5422,7 @@ nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 1: try { try decoder.decodeSingularBytesField(value: &self.leaseSha256) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._report) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.forgotten) }()
+      case 140: try { try decoder.decodeSingularMessageField(value: &self._conversation) }()
       default: break
       }
     }
@@ -5338,6 +5442,9 @@ nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.forgotten.isEmpty {
       try visitor.visitRepeatedStringField(value: self.forgotten, fieldNumber: 3)
     }
+    try { if let v = self._conversation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5345,6 +5452,7 @@ nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.leaseSha256 != rhs.leaseSha256 {return false}
     if lhs._report != rhs._report {return false}
     if lhs.forgotten != rhs.forgotten {return false}
+    if lhs._conversation != rhs._conversation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -731,6 +731,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._unmet = newValue}
   }
 
+  /// It waits for the earlier turns of its conversation (since 13).
+  public var awaitsTurn: Bool {
+    get {_storage._awaitsTurn}
+    set {_uniqueStorage()._awaitsTurn = newValue}
+  }
+
   /// Result bytes that admission has set aside; 0 unless live.
   public var reservedBytes: UInt64 {
     get {_storage._reservedBytes}
@@ -2708,7 +2714,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}P\u{1}approval_waits\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}<awaits_turn\0\u{4}\u{14}approval_waits\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2724,6 +2730,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _queueTag: UInt64 = 0
     var _queueIndex: UInt64 = 0
     var _unmet: [String] = []
+    var _awaitsTurn: Bool = false
     var _reservedBytes: UInt64 = 0
     var _storedBytes: UInt64 = 0
     var _nodeDeaths: UInt32 = 0
@@ -2805,6 +2812,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _queueTag = source._queueTag
       _queueIndex = source._queueIndex
       _unmet = source._unmet
+      _awaitsTurn = source._awaitsTurn
       _reservedBytes = source._reservedBytes
       _storedBytes = source._storedBytes
       _nodeDeaths = source._nodeDeaths
@@ -2951,6 +2959,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 70: try { try decoder.decodeSingularUInt64Field(value: &_storage._deadlineElapsed) }()
         case 74: try { try decoder.decodeSingularBoolField(value: &_storage._isRerun) }()
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
+        case 140: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsTurn) }()
         case 160: try { try decoder.decodeRepeatedMessageField(value: &_storage._approvalWaits) }()
         default: break
         }
@@ -3174,6 +3183,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       try { if let v = _storage._stream {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
       } }()
+      if _storage._awaitsTurn != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsTurn, fieldNumber: 140)
+      }
       if !_storage._approvalWaits.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._approvalWaits, fieldNumber: 160)
       }
@@ -3199,6 +3211,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._queueTag != rhs_storage._queueTag {return false}
         if _storage._queueIndex != rhs_storage._queueIndex {return false}
         if _storage._unmet != rhs_storage._unmet {return false}
+        if _storage._awaitsTurn != rhs_storage._awaitsTurn {return false}
         if _storage._reservedBytes != rhs_storage._reservedBytes {return false}
         if _storage._storedBytes != rhs_storage._storedBytes {return false}
         if _storage._nodeDeaths != rhs_storage._nodeDeaths {return false}

@@ -474,6 +474,12 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._assignee = newValue}
   }
 
+  /// It is a turn of a conversation (since 13).
+  public var isTurn: Bool {
+    get {_storage._isTurn}
+    set {_uniqueStorage()._isTurn = newValue}
+  }
+
   /// A step whose model call the budget does not cover waits for an approval (since 13).
   public var asksForBudget: Bool {
     get {_storage._asksForBudget}
@@ -614,6 +620,11 @@ public nonisolated struct AgentSpec: Sendable {
 
   public var replayModelCalls: Bool = false
 
+  /// It runs only the turns of conversations, which expire after `idle_seconds` unless that is 0 (since 13).
+  public var isConversation: Bool = false
+
+  public var idleSeconds: UInt32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -686,7 +697,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0\u{4}y\u{1}cancels_at_deadline\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0\u{4}e\u{1}is_turn\0\u{4}\u{14}cancels_at_deadline\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -720,6 +731,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _separatesConcurrency: Bool = false
     var _lineage: Lineage? = nil
     var _assignee: String = String()
+    var _isTurn: Bool = false
     var _asksForBudget: Bool = false
     var _ownBudgetMicroUsd: UInt64? = nil
 
@@ -763,6 +775,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _separatesConcurrency = source._separatesConcurrency
       _lineage = source._lineage
       _assignee = source._assignee
+      _isTurn = source._isTurn
       _asksForBudget = source._asksForBudget
       _ownBudgetMicroUsd = source._ownBudgetMicroUsd
     }
@@ -815,6 +828,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._assignee) }()
         case 38: try { try decoder.decodeSingularBoolField(value: &_storage._asksForBudget) }()
         case 39: try { try decoder.decodeSingularUInt64Field(value: &_storage._ownBudgetMicroUsd) }()
+        case 140: try { try decoder.decodeSingularBoolField(value: &_storage._isTurn) }()
         case 160: try { try decoder.decodeSingularBoolField(value: &_storage._cancelsAtDeadline) }()
         default: break
         }
@@ -924,6 +938,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       try { if let v = _storage._ownBudgetMicroUsd {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 39)
       } }()
+      if _storage._isTurn != false {
+        try visitor.visitSingularBoolField(value: _storage._isTurn, fieldNumber: 140)
+      }
       if _storage._cancelsAtDeadline != false {
         try visitor.visitSingularBoolField(value: _storage._cancelsAtDeadline, fieldNumber: 160)
       }
@@ -967,6 +984,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._separatesConcurrency != rhs_storage._separatesConcurrency {return false}
         if _storage._lineage != rhs_storage._lineage {return false}
         if _storage._assignee != rhs_storage._assignee {return false}
+        if _storage._isTurn != rhs_storage._isTurn {return false}
         if _storage._asksForBudget != rhs_storage._asksForBudget {return false}
         if _storage._ownBudgetMicroUsd != rhs_storage._ownBudgetMicroUsd {return false}
         return true
@@ -1129,7 +1147,7 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0\u{4}~\u{1}is_conversation\0\u{3}idle_seconds\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1151,6 +1169,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.childTaskTypes) }()
       case 13: try { try decoder.decodeSingularUInt32Field(value: &self.cancelGraceSeconds) }()
       case 14: try { try decoder.decodeSingularBoolField(value: &self.replayModelCalls) }()
+      case 140: try { try decoder.decodeSingularBoolField(value: &self.isConversation) }()
+      case 141: try { try decoder.decodeSingularUInt32Field(value: &self.idleSeconds) }()
       default: break
       }
     }
@@ -1199,6 +1219,12 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if self.replayModelCalls != false {
       try visitor.visitSingularBoolField(value: self.replayModelCalls, fieldNumber: 14)
     }
+    if self.isConversation != false {
+      try visitor.visitSingularBoolField(value: self.isConversation, fieldNumber: 140)
+    }
+    if self.idleSeconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.idleSeconds, fieldNumber: 141)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1217,6 +1243,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.childTaskTypes != rhs.childTaskTypes {return false}
     if lhs.cancelGraceSeconds != rhs.cancelGraceSeconds {return false}
     if lhs.replayModelCalls != rhs.replayModelCalls {return false}
+    if lhs.isConversation != rhs.isConversation {return false}
+    if lhs.idleSeconds != rhs.idleSeconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

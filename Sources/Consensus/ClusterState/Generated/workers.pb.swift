@@ -367,6 +367,12 @@ public nonisolated struct JobRecord: @unchecked Sendable {
     set {_uniqueStorage()._offeredElapsedOffset = newValue}
   }
 
+  /// Only a worker that supports conversations can claim it.
+  public var isTurn: Bool {
+    get {_storage._isTurn}
+    set {_uniqueStorage()._isTurn = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -513,6 +519,8 @@ public nonisolated struct JobsClaimed: Sendable {
   public var version: String = String()
 
   public var supportsDryReplay: Bool = false
+
+  public var supportsConversations: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1156,7 +1164,7 @@ nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0\u{4}\u{4}offered_at\0\u{3}offered_elapsed_offset\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0\u{4}\u{4}offered_at\0\u{3}offered_elapsed_offset\0\u{4}x\u{1}is_turn\0")
 
   fileprivate class _StorageClass {
     var _step: UInt32 = 0
@@ -1176,6 +1184,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _version: String = String()
     var _offeredAt: UInt64 = 0
     var _offeredElapsedOffset: UInt64 = 0
+    var _isTurn: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1203,6 +1212,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _version = source._version
       _offeredAt = source._offeredAt
       _offeredElapsedOffset = source._offeredElapsedOffset
+      _isTurn = source._isTurn
     }
   }
 
@@ -1238,6 +1248,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 15: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
         case 19: try { try decoder.decodeSingularUInt64Field(value: &_storage._offeredAt) }()
         case 20: try { try decoder.decodeSingularFixed64Field(value: &_storage._offeredElapsedOffset) }()
+        case 140: try { try decoder.decodeSingularBoolField(value: &_storage._isTurn) }()
         default: break
         }
       }
@@ -1301,6 +1312,9 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if _storage._offeredElapsedOffset != 0 {
         try visitor.visitSingularFixed64Field(value: _storage._offeredElapsedOffset, fieldNumber: 20)
       }
+      if _storage._isTurn != false {
+        try visitor.visitSingularBoolField(value: _storage._isTurn, fieldNumber: 140)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1327,6 +1341,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._version != rhs_storage._version {return false}
         if _storage._offeredAt != rhs_storage._offeredAt {return false}
         if _storage._offeredElapsedOffset != rhs_storage._offeredElapsedOffset {return false}
+        if _storage._isTurn != rhs_storage._isTurn {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1531,7 +1546,7 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobsClaimed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}C\u{2}supports_conversations\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1548,6 +1563,7 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 7: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
+      case 140: try { try decoder.decodeSingularBoolField(value: &self.supportsConversations) }()
       default: break
       }
     }
@@ -1585,6 +1601,9 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.supportsDryReplay != false {
       try visitor.visitSingularBoolField(value: self.supportsDryReplay, fieldNumber: 9)
     }
+    if self.supportsConversations != false {
+      try visitor.visitSingularBoolField(value: self.supportsConversations, fieldNumber: 140)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1598,6 +1617,7 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs._grant != rhs._grant {return false}
     if lhs.version != rhs.version {return false}
     if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
+    if lhs.supportsConversations != rhs.supportsConversations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -32,7 +32,7 @@ extension ClusterState {
     /// Whether `TasksExpired` would find anything of this task.
     public func hasTraces(of key: TaskKey) -> Bool {
         tables.tasks.rows[key] != nil || tables.deadLetters.rows[key] != nil || tables.feedback.rows[key] != nil
-            || firstDocument(of: key) != nil
+            || firstDocument(of: key) != nil || isTurn(key)
     }
 
     /// For a task that only PostgreSQL has: a number that rises before its row changes, except by retention. A copy of the

@@ -33,7 +33,9 @@ extension ClusterState {
     public var nextTimer: ClusterTime? {
         guard isCreated else { return nil }
         if hasWork { return position.now }
-        guard let timeout = nextTimeout else { return indexes.timers.first?.time }
-        return min(timeout, indexes.timers.first?.time ?? timeout)
+        var next = indexes.conversations.due.first.map { max($0.time, position.now) }
+        if let timer = indexes.timers.first?.time { next = min(timer, next ?? timer) }
+        if let timeout = nextTimeout { next = min(timeout, next ?? timeout) }
+        return next
     }
 }

@@ -61,6 +61,9 @@ struct RowCursor: Sendable {
         case .instructions: append(tables.instructions, to: &bytes, limit)
         case .replays: append(tables.replays, to: &bytes, limit)
         case .budgets: append(tables.budgets, to: &bytes, limit)
+        case .conversations: append(tables.conversations, to: &bytes, limit)
+        case .turns: append(tables.turns, to: &bytes, limit)
+        case .historyItems: append(tables.historyItems, to: &bytes, limit)
         }
     }
 

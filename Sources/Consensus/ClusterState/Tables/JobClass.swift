@@ -5,6 +5,7 @@ public struct JobClass: Hashable, Comparable, Sendable {
     /// Empty for jobs that were offered before `ClusterState.journalSince`.
     let agent: [UInt8]
     fileprivate let needsProtocolTwo: Bool
+    fileprivate let isTurn: Bool
     let kind: JobKindCode
     let version: [UInt8]
 
@@ -12,6 +13,7 @@ public struct JobClass: Hashable, Comparable, Sendable {
         queue = BytesKey([tenant.utf8, job.queue.utf8])
         agent = Array(job.agent.utf8)
         needsProtocolTwo = job.needsProtocolTwo
+        isTurn = job.isTurn
         kind = job.kindCode
         version = Array(job.version.utf8)
     }
@@ -21,6 +23,7 @@ public struct JobClass: Hashable, Comparable, Sendable {
         self.queue = queue
         agent = []
         needsProtocolTwo = false
+        isTurn = false
         kind = .bound
         version = []
     }
@@ -29,6 +32,7 @@ public struct JobClass: Hashable, Comparable, Sendable {
         hasher.combine(queue.bytes)
         hasher.combine(agent)
         hasher.combine(needsProtocolTwo)
+        hasher.combine(isTurn)
         hasher.combine(kind)
         hasher.combine(version)
     }
@@ -38,6 +42,7 @@ public struct JobClass: Hashable, Comparable, Sendable {
         if !Bytes.equal(left.agent, right.agent) { return Bytes.precedes(left.agent, right.agent) }
         if left.kind != right.kind { return left.kind.rawValue < right.kind.rawValue }
         if !Bytes.equal(left.version, right.version) { return Bytes.precedes(left.version, right.version) }
+        if left.isTurn != right.isTurn { return right.isTurn }
         return !left.needsProtocolTwo && right.needsProtocolTwo
     }
 }
@@ -48,18 +53,21 @@ public struct JobFilter: Sendable {
     private let agents: Set<[UInt8]>
     private let isProtocolTwo: Bool
     private let supportsDryReplay: Bool
+    private let supportsConversations: Bool
     let version: String
 
     public init(_ claim: JobsClaimed) {
         agents = Set(claim.agents.map { Array($0.utf8) })
         isProtocolTwo = claim.isProtocolTwo
         supportsDryReplay = claim.supportsDryReplay
+        supportsConversations = claim.supportsConversations
         version = claim.version
     }
 
     /// - Parameter state: its deployments decide the version of the steps that have not started.
     public func accepts(_ jobClass: JobClass, in state: ClusterState) -> Bool {
         guard supportsDryReplay || jobClass.kind != .dryReplay else { return false }
+        guard supportsConversations || !jobClass.isTurn else { return false }
         let required = state.requiredVersion(of: jobClass)
         guard required.isEmpty || Bytes.equal(required, version) else { return false }
         guard isProtocolTwo || !jobClass.needsProtocolTwo else { return false }

@@ -15,7 +15,7 @@ extension TaskRecord {
     /// It waits for others at most.
     var isReady: Bool {
         status == .pending && !held && unmet.isEmpty && resumeAt == 0 && routeCode != .withWorkers && !hasRestore
-            && revocation.isEmpty
+            && revocation.isEmpty && !awaitsTurn
     }
 
     /// It was resumed, and waits for its checkpoints to come back from PostgreSQL.

@@ -41,6 +41,9 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case instructions = 37
     case replays = 38
     case budgets = 39
+    case conversations = 40
+    case turns = 41
+    case historyItems = 42
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

@@ -39,6 +39,9 @@ struct Tables: Sendable {
     var instructions = Table<BytesKey, Row<Instructions>>(.instructions)
     var replays = Table<NumberKey, Row<ReplayRecord>>(.replays)
     var budgets = Table<TaskKey, Row<BudgetRecord>>(.budgets)
+    var conversations = Table<NumberKey, Row<ConversationRecord>>(.conversations)
+    var turns = Table<ConversationRowKey, PackedRow<TurnRecord>>(.turns)
+    var historyItems = Table<ConversationRowKey, PackedRow<HistoryItemRecord>>(.historyItems)
 }
 
 extension Tables {
@@ -56,7 +59,8 @@ extension Tables {
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
             "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
             "queues": queues.count, "streams": streams.count, "instructions": instructions.count,
-            "replays": replays.count, "budgets": budgets.count,
+            "replays": replays.count, "budgets": budgets.count, "conversations": conversations.count,
+            "turns": turns.count, "history_items": historyItems.count,
         ]
     }
 

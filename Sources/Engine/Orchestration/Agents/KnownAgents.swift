@@ -44,7 +44,10 @@ public struct KnownAgents: Sendable {
     public func agents(for type: TaskType) -> [AgentDeclaration] {
         let others = made.filter { $0.record.spec.taskTypes.contains(type.rawValue) }
             .sorted { ($0.record.createdWall, $0.id) < ($1.record.createdWall, $1.id) }
-        return builtIn.agents(for: type).compactMap { builtIn.agent($0) } + others.compactMap { builtIn.agent($0) }
+        let own: [AgentDeclaration] = builtIn.agents(for: type).compactMap { builtIn.agent($0) }
+        // The agent of conversations refuses ordinary tasks, so it must not be selected instead of another.
+        let ordinary = others.filter { !$0.record.spec.isConversation }
+        return own + (own.isEmpty && ordinary.isEmpty ? others : ordinary).compactMap { builtIn.agent($0) }
     }
 
     /// Who comes before an agent, by the types that both take: unless selection is learned, tasks of these types have to name it.

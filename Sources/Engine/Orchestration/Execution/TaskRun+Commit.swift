@@ -131,7 +131,7 @@ extension TaskRun {
             .unknownDependency, .unknownStep, .alreadyExists, .notAllNodesReady, .changeInFlight, .noVoterLeft,
             .tooManyVoters, .notApproved, .noAttemptsLeft, .unknownAgent, .tooManyAgents, .noDeadLetter, .unknownUser,
             .unknownCredential,
-            .lastAdministrator, .repeated:
+            .lastAdministrator, .conversation, .repeated:
             return .refused("\(rejection)")
         }
     }

@@ -9,7 +9,7 @@ package import Telemetry
 extension LeasedStep {
     /// How a worker ends its lease.
     package enum Completion {
-        case result(WorkerResult)
+        case result(WorkerResult, conversation: ConversationChange? = nil)
         case failure(WorkerOutcome, traceback: String?, forgotten: [String])
         case release
         case approval(ApprovalRequested)
@@ -44,8 +44,11 @@ extension LeasedStep {
             request.holder = token.holder
             try await propose(.approvalRequested(request))
             return .approval
-        case .result(let result):
-            try await commit(result, at: now)
+        case .result(let result, let change):
+            guard change == nil || job.task.spec.isTurn else {
+                throw .invalid(field: "conversation", reason: "is only for a turn of a conversation")
+            }
+            try await commit(result, with: change, at: now)
             return .completed
         case .release:
             command = await report(.release, at: now)
@@ -85,13 +88,17 @@ extension LeasedStep {
     }
 
     /// The value stays in the result if it fits there, and otherwise goes to the file store.
-    private func commit(_ result: WorkerResult, at now: WallTime) async throws(WorkerError) {
+    private func commit(_ result: WorkerResult, with change: ConversationChange?, at now: WallTime)
+        async throws(WorkerError)
+    {
         let limit = job.task.record.resultLimitBytes
+        let room = WorkerResult.commandBytes - (change?.encodedByteCount ?? 0)
         func fitting(_ candidates: [WorkerOutcome]) async -> JobReported? {
             for candidate in candidates {
-                let command = await report(candidate, at: now)
+                var command = await report(candidate, at: now)
+                if let change { command.conversation = change }
                 let payload = command.report.result
-                if payload.length <= limit, payload.inlineByteCount <= WorkerResult.commandBytes { return command }
+                if payload.length <= limit, payload.inlineByteCount <= room { return command }
             }
             return nil
         }

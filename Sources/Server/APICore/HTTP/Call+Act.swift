@@ -45,6 +45,7 @@ extension Command.OneOf_Body {
         case .taskDeleted(let command): "task/\(command.taskID)"
         case .stepDecided(let command): "task/\(command.taskID)/\(command.stepID)"
         case .deadLetterPurged(let command): "task/\(command.taskID)"
+        case .conversationDeleted(let command): "conversation/\(command.incarnation)"
         case .agentDefined(let command): "agent/\(command.agentID)"
         case .agentRemoved(let command): "agent/\(command.agentID)"
         case .breakerOpened(let command): "provider/\(command.providerID)"

@@ -9,7 +9,9 @@ extension RequestHandler {
     /// record in the audit chain.
     package func propose(_ body: Command.OneOf_Body, for call: Call) async throws(RequestError) -> Outcome {
         var act = call.act(body.resource)
-        if let details = body.auditDetails { act.details = act.details.isEmpty ? details : "\(details), \(act.details)" }
+        if let details = body.auditDetails {
+            act.details = act.details.isEmpty ? details : "\(details), \(act.details)"
+        }
         return try await cluster.propose(
             body, tenant: call.caller.tenant, act: act.redacted, despiteCongestion: call.isSparedInOverload)
     }
@@ -41,7 +43,7 @@ extension APIMetrics {
             .changeInFlight,
             .noVoterLeft, .tooManyVoters, .notApproved, .noAttemptsLeft, .unknownAgent, .tooManyAgents,
             .noDeadLetter, .unknownUser, .unknownCredential,
-            .lastAdministrator, .tooMany, .repeated:
+            .lastAdministrator, .conversation, .tooMany, .repeated:
             break
         }
     }

@@ -42,7 +42,7 @@ package struct Provable {
             .stepAlreadyCompleted, .fenced, .sessionEnded, .outcomeForgotten, .windowExceeded, .notAllNodesReady,
             .changeInFlight, .noVoterLeft, .tooManyVoters, .notApproved, .noAttemptsLeft, .unknownAgent,
             .tooManyAgents, .noDeadLetter, .unknownUser, .unknownCredential,
-            .lastAdministrator, .tooMany, .repeated:
+            .lastAdministrator, .conversation, .tooMany, .repeated:
             false
         }
     }

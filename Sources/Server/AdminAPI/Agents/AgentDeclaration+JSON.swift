@@ -67,6 +67,10 @@ extension AgentDeclaration {
         json.field("child_task_types", strings: view.record.spec.childTaskTypes)
         json.field("cancel_grace_seconds", view.record.spec.cancelGraceSeconds)
         json.field("replay_model_calls", view.record.spec.replayModelCalls)
+        if view.record.spec.isConversation {
+            json.field("conversation", true)
+            json.field("idle_seconds", view.record.spec.idleSeconds)
+        }
         json.field("prompt", view.record.spec.prompt)
         json.field("model", view.record.spec.model.isEmpty ? nil : view.record.spec.model)
         json.field("version", view.record.version)

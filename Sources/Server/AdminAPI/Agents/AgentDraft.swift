@@ -22,7 +22,9 @@ struct AgentDraft {
             "agent_id", "name", "description", "prompt", "tools", "task_types", "model", "queue", "max_turns", "team",
             "shared",
         ] + workerFields
-    private static let workerFields = ["child_task_types", "cancel_grace_seconds", "replay_model_calls"]
+    private static let workerFields = [
+        "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation", "idle_seconds",
+    ]
 
     /// - Parameter known: what the agent is now; empty for a new one. Only the fields that the body has are changed.
     init(
@@ -48,6 +50,13 @@ struct AgentDraft {
             spec.childTaskTypes = []
             spec.cancelGraceSeconds = 0
             spec.replayModelCalls = false
+            spec.isConversation = false
+        }
+        if !spec.isConversation {
+            if isOfWorkers, body["idle_seconds"] != nil, spec.idleSeconds > 0 {
+                refuse("idle_seconds", "applies only to an agent with conversation: true")
+            }
+            spec.idleSeconds = 0
         }
         if spec.mcpTools.isEmpty {
             if body["max_turns"] != nil { refuse("max_turns", "applies only to an agent with MCP tools") }
@@ -95,6 +104,17 @@ struct AgentDraft {
                 return refuse(field, "must be a whole number from 0 to \(longest)")
             }
             spec.cancelGraceSeconds = UInt32(seconds)
+        case "conversation":
+            guard case .bool(let flag) = value.value else {
+                return refuse(field, "must be a boolean, not \(value.typeName)")
+            }
+            spec.isConversation = flag
+        case "idle_seconds":
+            let longest = Int64(ConversationLimits.idleSeconds)
+            guard let seconds = value.integerValue, (0...longest).contains(seconds) else {
+                return refuse(field, "must be a whole number from 0 to \(longest)")
+            }
+            spec.idleSeconds = UInt32(seconds)
         case "child_task_types":
             spec.childTaskTypes =
                 JSONValue(value) == [] ? [] : taskTypes(field, value, limit: Limits.version1.childTaskTypes)

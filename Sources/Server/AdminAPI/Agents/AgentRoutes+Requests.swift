@@ -157,6 +157,9 @@ extension AgentRoutes {
         _ id: String, _ spec: AgentSpec, observed: UInt64, _ call: Call, idempotency: IdempotencyKey? = nil
     ) async throws(Problem) -> Answer {
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "an agent with a queue or MCP tools") }
+        if spec.isConversation {
+            try cluster.state.require(version: ClusterState.conversationsSince, for: "an agent with conversations")
+        }
         if spec.hasDurabilityFields {
             try cluster.state.require(
                 version: ClusterState.journalSince, for: "child_task_types, cancel_grace_seconds or replay_model_calls")

@@ -54,6 +54,8 @@ extension Schemas {
             of: text(matching: "^[a-z0-9_]{1,\(limits.taskTypeBytes)}$", example: "code_review"),
             0...Limits.version1.childTaskTypes),
         "cancel_grace_seconds": whole(0...Int(Limits.version1.cancelGraceSeconds)),
+        "conversation": ["type": "boolean", "description": "The agent runs only the turns of conversations."],
+        "idle_seconds": whole(0...Int(ConversationLimits.idleSeconds)),
         "replay_model_calls": [
             "type": "boolean", "description": "Model calls that a worker makes with its lease are checkpoints.",
         ],
@@ -96,6 +98,7 @@ extension Schemas {
             ],
             "team": nullable(string), "shared": boolean, "queue": nullable(string), "max_turns": nullable(integer),
             "child_task_types": list(of: string), "cancel_grace_seconds": integer, "replay_model_calls": boolean,
+            "conversation": boolean, "idle_seconds": integer,
             "prompt": string, "model": nullable(string), "version": integer, "created_by": string, "created_at": time,
             "updated_by": string, "updated_at": time, "revision": integer,
             "figures": [

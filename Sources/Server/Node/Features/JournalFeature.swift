@@ -45,6 +45,7 @@ struct JournalFeature: NodeFeature {
                 api.context, tasks: api.tasks, journal: JournalReader(cluster: node.cluster, recorder: journal),
                 files: node.files),
             ResumeRoute(api.context, commands: api.commands, journal: journal),
+            ConversationRoutes(api.context, submission: api.submission, privacy: journal.policy, files: node.files),
         ]
         let restorer = journal.store.map {
             CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)

@@ -203,5 +203,18 @@ struct NodeMetrics: Sendable {
         registry.gauge(
             "amas_revoked_tasks", help: "Tasks that are held because their user or API key was revoked.",
             sampledBy: { Double(cluster.state.revokedTaskCount) })
+        registry.gauge(
+            "amas_conversations", help: "Conversations in the replicated state.",
+            sampledBy: { Double(cluster.state.conversationCount) })
+        registry.gauge(
+            "amas_conversation_queued_turns", help: "Turns that wait for an earlier turn of their conversation.",
+            sampledBy: { Double(cluster.state.queuedTurnCount) })
+        registry.gauge(
+            "amas_conversation_budget_used_ratio", help: "Share of the memory budget of conversations that is used.",
+            unit: .ratio,
+            sampledBy: {
+                let state = cluster.state
+                return Double(state.conversationBytes) / Double(max(1, state.conversationLimitBytes))
+            })
     }
 }

@@ -34,6 +34,7 @@ package struct ExportRoute: RouteGroup, RequestHandler {
         try await require(.workQueues, for: "an export has unredacted values", call)
         let live = try await newest()
         let document = try await work.tasks.document(key, live, isStrong: true)
+        guard !live.isTurn(key) else { throw Problem(Rejection.conversation(.rerun)) }
         guard let state = try await state(withCheckpointsOf: key, live), let task = state.task(key) else {
             throw Problem(
                 .wrongState,

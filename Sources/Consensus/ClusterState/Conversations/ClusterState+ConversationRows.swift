@@ -1,0 +1,102 @@
+import SwiftProtobuf
+
+/// Writes the rows of conversations, and keeps their indexes, payloads and byte counts in step.
+extension ClusterState {
+    mutating func putConversation(_ record: ConversationRecord) {
+        let key = NumberKey(record.incarnation)
+        let old = tables.conversations[key]
+        indexes.conversations.conversationChanged(from: old, to: record)
+        indexes.payloadsChanged(from: old?.payloadParts ?? [], to: record.payloadParts)
+        tables.conversations.put(record, at: key, &entry.changes)
+    }
+
+    mutating func removeConversation(_ incarnation: UInt64) {
+        guard let old = tables.conversations.remove(NumberKey(incarnation), &entry.changes)?.record else { return }
+        indexes.conversations.conversationChanged(from: old, to: nil)
+        indexes.payloadsChanged(from: old.payloadParts, to: [])
+    }
+
+    func markActive(_ conversation: inout ConversationRecord) {
+        conversation.revision = currentRevision.rawValue
+        conversation.updatedWall = entry.wallTime
+    }
+
+    mutating func putTurn(_ turn: TurnRecord, of conversation: inout ConversationRecord) {
+        let key = ConversationRowKey(conversation.incarnation, turn.number)
+        let old = tables.turns.rows[key]
+        tables.turns.put(turn, at: key, &entry.changes)
+        indexes.conversations.turnChanged(key, from: old?.record, to: turn)
+        rowChanged(from: old, to: tables.turns.rows[key], of: &conversation)
+    }
+
+    /// Removes the message and the checkpoints of a finished turn whose task is deleted or has expired.
+    mutating func removeTurn(of task: TaskKey) {
+        guard let key = indexes.conversations.turns[task],
+            var conversation = tables.conversations[NumberKey(key.incarnation)]
+        else { return }
+        let old = tables.turns.remove(key, &entry.changes)
+        indexes.conversations.turnChanged(key, from: old?.record, to: nil)
+        rowChanged(from: old, to: nil, of: &conversation)
+        putConversation(conversation)
+    }
+
+    mutating func appendHistoryItem(_ value: Payload, to conversation: inout ConversationRecord) {
+        let key = ConversationRowKey(conversation.incarnation, conversation.historyEnd)
+        var item = HistoryItemRecord()
+        item.value = keep(value)
+        tables.historyItems.put(item, at: key, &entry.changes)
+        rowChanged(from: nil, to: tables.historyItems.rows[key], of: &conversation)
+        conversation.historyEnd += 1
+    }
+
+    mutating func removeOldestHistoryItem(of conversation: inout ConversationRecord) {
+        let key = ConversationRowKey(conversation.incarnation, conversation.historyErased)
+        let old = tables.historyItems.remove(key, &entry.changes)
+        rowChanged(from: old, to: nil, of: &conversation)
+        conversation.historyErased += 1
+    }
+
+    private mutating func rowChanged<Held: TableRow>(
+        from old: Held?, to new: Held?, of conversation: inout ConversationRecord
+    ) where Held.Record: PayloadBearing {
+        indexes.payloadsChanged(from: old?.record.payloadParts ?? [], to: new?.record.payloadParts ?? [])
+        if let new { conversation.rowBytes += new.footprint + ConversationLimits.rowOverheadBytes }
+        if let old { conversation.rowBytes -= old.footprint + ConversationLimits.rowOverheadBytes }
+    }
+
+    /// Whether the rows of a snapshot fit together as apply expects.
+    var areConversationsConsistent: Bool {
+        var turnCount = 0
+        var itemCount = 0
+        for (key, row) in tables.conversations.rows {
+            let conversation = row.record
+            let start = ConversationRowKey(key.value, UInt64.min)
+            var bytes: UInt64 = 0
+            var open: [UInt32] = []
+            for (place, held) in tables.turns.rows.from(start) {
+                guard place.incarnation == key.value else { break }
+                turnCount += 1
+                bytes += held.footprint + ConversationLimits.rowOverheadBytes
+                let turn = held.record
+                guard let task = turn.task, turn.number <= conversation.lastTurn else { return false }
+                guard let record = tables.tasks[task], !record.status.isTerminal else { continue }
+                guard record.awaitsTurn == (turn.number != conversation.runningTurn) else { return false }
+                open.append(turn.number)
+            }
+            var next = conversation.historyErased
+            for (place, held) in tables.historyItems.rows.from(start) {
+                guard place.incarnation == key.value else { break }
+                guard place.number == next, next < conversation.historyEnd else { return false }
+                next += 1
+                itemCount += 1
+                bytes += held.footprint + ConversationLimits.rowOverheadBytes
+            }
+            let running: [UInt32] = conversation.runningTurn == 0 ? [] : [conversation.runningTurn]
+            guard supportsConversations, bytes == conversation.rowBytes, open == running + conversation.queuedTurns,
+                next == conversation.historyEnd, (conversation.historyErased...next).contains(conversation.historyStart)
+            else { return false }
+        }
+        return turnCount == tables.turns.count && turnCount == indexes.conversations.turns.count
+            && itemCount == tables.historyItems.count
+    }
+}

@@ -1,0 +1,200 @@
+import Raft
+import SwiftProtobuf
+
+/// Accepts, starts, commits and ends the turns of conversations (`design/conversations.md`).
+extension ClusterState {
+    // MARK: Accepting
+
+    func rejection(of request: TurnRequest, _ spec: TaskSpec) -> Rejection? {
+        guard request.name.isValid(limits) else { return .invalid(field: "key") }
+        guard IfBusyCode.allCases.contains(request.ifBusyCode) else { return .invalid(field: "if_busy") }
+        guard !request.message.isEmpty, request.message.problem(limit: ConversationLimits.messageBytes) == nil else {
+            return .invalid(field: "value")
+        }
+        guard spec.canBeTurn, Bytes.equal(spec.steps[0].agent, request.name.agent),
+            agent(tenant: entry.tenant, id: request.name.agent)?.record.spec.isConversation == true
+        else { return .invalid(field: "agent") }
+        if let known = conversation(named: request.name, tenant: entry.tenant) {
+            if request.ifBusyCode == .reject, known.openTurnCount > 0 { return .conversation(.busy) }
+            guard known.openTurnCount < ConversationLimits.openTurns, known.lastTurn < .max else {
+                return .conversation(.tooManyTurns)
+            }
+        }
+        return hasConversationRoom(for: request) ? nil : .conversation(.full)
+    }
+
+    /// As in admission, an owner may hold no more than is still free once 80 % of the budget is used.
+    private func hasConversationRoom(for request: TurnRequest) -> Bool {
+        let used = conversationBytes + request.message.length
+        let owned = indexes.conversations.ownerBytes[request.name.ownerKey(tenant: entry.tenant)] ?? 0
+        return used <= conversationLimitBytes / 5 * 4 || used + owned <= conversationLimitBytes
+    }
+
+    /// Turns that are already accepted may fill the budget a second time.
+    private var mayConversationsGrow: Bool { conversationBytes < 2 * conversationLimitBytes }
+
+    /// Queues a task that was just accepted. `continueConversations` starts it.
+    mutating func addTurn(_ request: TurnRequest, as task: TaskKey, from sender: String) {
+        var conversation = self.conversation(named: request.name, tenant: task.tenant) ?? newConversation(request.name)
+        conversation.lastTurn += 1
+        var turn = TurnRecord()
+        turn.number = conversation.lastTurn
+        turn.tenant = task.tenant
+        turn.taskID = task.id
+        turn.sender = sender
+        turn.message = keep(request.message)
+        turn.createdWall = entry.wallTime
+        putTurn(turn, of: &conversation)
+        conversation.queuedTurns.append(turn.number)
+        markActive(&conversation)
+        putConversation(conversation)
+        guard request.ifBusyCode == .interrupt,
+            let running = self.turn(conversation.runningTurn, of: conversation)?.task,
+            var record = tables.tasks[running], record.status != .cancelling
+        else { return }
+        record.cancelledBy = sender
+        record.cancelReason = "interrupted by a newer message"
+        cancel(&record, at: running)
+    }
+
+    private func newConversation(_ name: ConversationName) -> ConversationRecord {
+        var conversation = ConversationRecord()
+        conversation.incarnation = currentRevision.rawValue
+        conversation.tenant = entry.tenant
+        conversation.name = name
+        conversation.createdWall = entry.wallTime
+        return conversation
+    }
+
+    // MARK: Starting
+
+    mutating func startNextTurn(of conversation: inout ConversationRecord) {
+        let number = conversation.queuedTurns.removeFirst()
+        conversation.runningTurn = number
+        conversation.lastStartedTurn = number
+        guard let key = turn(number, of: conversation)?.task, var record = tables.tasks[key] else {
+            preconditionFailure("a queued turn has a live task")
+        }
+        record.awaitsTurn = false
+        if record.isRunnable { makeRunnable(&record, at: key, principal: spec(of: key).createdBy) }
+        putTask(record, at: key)
+    }
+
+    /// Why a task must not run again, if it is a turn.
+    func turnRejection(of command: ExecuteTask, _ key: TaskKey, _ spec: TaskSpec) -> Rejection? {
+        guard spec.isTurn || isTurn(key) else { return nil }
+        guard command.hasResumption, spec.canBeTurn else { return .conversation(.rerun) }
+        guard let (conversation, turn) = self.turn(of: key), !conversation.hasErasure, conversation.runningTurn == 0,
+            turn.number >= conversation.lastStartedTurn, turn.number > conversation.lastCommittedTurn,
+            conversation.queuedTurns.allSatisfy({ $0 > turn.number })
+        else { return .conversation(.superseded) }
+        return nil
+    }
+
+    mutating func resumeTurn(of key: TaskKey) {
+        guard case (var conversation, var turn)? = self.turn(of: key) else { return }
+        turn.statusCode = .unspecified
+        turn.endedWall = 0
+        putTurn(turn, of: &conversation)
+        conversation.runningTurn = turn.number
+        conversation.lastStartedTurn = turn.number
+        markActive(&conversation)
+        putConversation(conversation)
+    }
+
+    // MARK: Committing
+
+    func rejection(of change: ConversationChange, by key: TaskKey, _ report: StepCompleted) -> Rejection? {
+        let limit = ConversationLimits.changeBytes
+        guard isTurn(key), report.outcomeCode == .completed, change.length <= limit,
+            change.items.count <= ConversationLimits.itemsPerChange,
+            change.state.problem(limit: ConversationLimits.stateBytes) == nil,
+            change.items.allSatisfy({ !$0.isEmpty && $0.problem(limit: limit) == nil })
+        else { return .invalid(field: "conversation") }
+        return change.length == 0 || mayConversationsGrow ? nil : .conversation(.full)
+    }
+
+    /// The caller completes the task in the same entry.
+    mutating func commitTurn(of key: TaskKey, _ change: ConversationChange) {
+        guard var conversation = turn(of: key)?.conversation else { return }
+        if change.hasState { conversation.state = keep(change.state) }
+        if change.replacesHistory { conversation.historyStart = conversation.historyEnd }
+        for item in change.items { appendHistoryItem(item, to: &conversation) }
+        conversation.lastCommittedTurn = conversation.runningTurn
+        putConversation(conversation)
+    }
+
+    // MARK: Ending
+
+    /// Takes a task that finishes out of its conversation's queue. Call it while the task still has its checkpoints.
+    mutating func endTurn(of key: TaskKey, _ record: TaskRecord, as status: TaskStatus) {
+        guard !record.status.isTerminal, case (var conversation, var turn)? = self.turn(of: key) else { return }
+        let number = turn.number
+        let hasCommitted = number == conversation.lastCommittedTurn
+        turn.statusCode = TaskStatusCode(rawValue: Int(status.rawValue)) ?? .failed
+        turn.endedWall = entry.wallTime
+        if number == conversation.runningTurn {
+            conversation.runningTurn = 0
+            // A task that is still being restored has fewer checkpoints than the copy from its earlier failure.
+            if !hasCommitted, !record.hasRestore, !conversation.hasErasure {
+                copyCheckpoints(of: key, to: &turn)
+                if conversation.turnsWithCheckpoints.last != number { conversation.turnsWithCheckpoints.append(number) }
+            }
+        } else {
+            conversation.queuedTurns.removeAll { $0 == number }
+        }
+        putTurn(turn, of: &conversation)
+        dropCopiedCheckpoints(of: &conversation, keeping: hasCommitted ? 0 : ConversationLimits.unfinishedTurns)
+        let seconds = agent(tenant: key.tenant, id: conversation.name.agent)?.record.spec.idleSeconds ?? 0
+        conversation.expiresAt =
+            seconds == 0 ? 0 : position.now.adding(milliseconds: UInt64(seconds) * 1_000).microseconds
+        markActive(&conversation)
+        putConversation(conversation)
+    }
+
+    private func copyCheckpoints(of key: TaskKey, to turn: inout TurnRecord) {
+        let finished = checkpoints(of: key, step: 0, after: "").filter { $0.record.details.contentCode == .value }
+        var room = mayConversationsGrow ? ConversationLimits.checkpointBytesPerTurn : 0
+        turn.checkpoints = []
+        for view in finished.sorted(by: { $0.record.sequence < $1.record.sequence }) {
+            guard turn.checkpoints.count < ConversationLimits.checkpointsPerTurn else { break }
+            // A value in the file store has no payload.
+            guard !view.record.value.isEmpty, view.record.value.length <= room else { continue }
+            room -= view.record.value.length
+            var copy = TurnCheckpoint()
+            copy.name = view.name
+            copy.value = view.record.value
+            turn.checkpoints.append(copy)
+        }
+        turn.omittedCheckpoints = UInt32(clamping: finished.count - turn.checkpoints.count)
+    }
+
+    private mutating func dropCopiedCheckpoints(of conversation: inout ConversationRecord, keeping turns: Int) {
+        while conversation.turnsWithCheckpoints.count > turns {
+            let number = conversation.turnsWithCheckpoints.removeFirst()
+            guard var turn = self.turn(number, of: conversation), !turn.checkpoints.isEmpty else { continue }
+            turn.checkpoints = []
+            putTurn(turn, of: &conversation)
+        }
+    }
+}
+
+extension TaskSpec {
+    /// A turn is one step for a worker, and only its conversation decides when it starts.
+    fileprivate var canBeTurn: Bool {
+        isTurn && steps.count == 1 && hasWorkerSteps && autoExecute && dependsOn.isEmpty && !hasLineage
+    }
+}
+
+extension StepCompleted {
+    /// Ends the task with this step's result. A node that combined the results later would split a turn's commit.
+    mutating func finishTurn() {
+        guard finish.outcomeCode != .completed else { return }
+        var end = Finish()
+        end.outcomeCode = .completed
+        end.summary = summary
+        if hasQualityPpm { end.qualityPpm = qualityPpm }
+        if !result.isEmpty { end.resultOfStep = step }
+        finish = end
+    }
+}

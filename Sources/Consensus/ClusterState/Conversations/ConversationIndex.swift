@@ -1,0 +1,61 @@
+/// The indexes over conversations and their turns.
+struct ConversationIndex: Sendable {
+    /// The incarnation of each conversation that is not deleted.
+    private(set) var names = OrderedMap<BytesKey, UInt64>()
+    private(set) var activity = OrderedSet<ConversationPosition>()
+    private(set) var due = OrderedSet<Due<NumberKey>>()
+    private(set) var turns = OrderedMap<TaskKey, ConversationRowKey>()
+    private(set) var bytes: UInt64 = 0
+    private(set) var ownerBytes = OrderedMap<BytesKey, UInt64>()
+    private(set) var queuedTurns = 0
+
+    mutating func conversationChanged(from old: ConversationRecord?, to new: ConversationRecord?) {
+        guard let record = new ?? old else { return }
+        due.reschedule(NumberKey(record.incarnation), from: old?.dueAt ?? 0, to: new?.dueAt ?? 0)
+        if let old, !old.hasErasure {
+            names.removeValue(forKey: old.name.indexKey(tenant: old.tenant))
+            activity.remove(ConversationPosition(old))
+        }
+        if let new, !new.hasErasure {
+            names.updateValue(new.incarnation, forKey: new.name.indexKey(tenant: new.tenant))
+            activity.insert(ConversationPosition(new))
+        }
+        queuedTurns += new?.queuedTurns.count ?? 0
+        queuedTurns -= old?.queuedTurns.count ?? 0
+        let added: UInt64 = new?.footprint ?? 0
+        let removed: UInt64 = old?.footprint ?? 0
+        bytes = bytes + added - removed
+        let owner = record.name.ownerKey(tenant: record.tenant)
+        let owned: UInt64 = (ownerBytes[owner] ?? 0) + added - removed
+        if owned == 0 { ownerBytes.removeValue(forKey: owner) } else { ownerBytes.updateValue(owned, forKey: owner) }
+    }
+
+    mutating func turnChanged(_ key: ConversationRowKey, from old: TurnRecord?, to new: TurnRecord?) {
+        if new == nil, let task = old?.task { turns.removeValue(forKey: task) }
+        if old == nil, let task = new?.task { turns.updateValue(key, forKey: task) }
+    }
+}
+
+/// A place in the list of conversations, which starts with the most recently active one.
+public struct ConversationPosition: Comparable, Sendable {
+    let revision: UInt64
+    let incarnation: UInt64
+
+    public init(_ record: ConversationRecord) {
+        revision = record.revision
+        incarnation = record.incarnation
+    }
+
+    public init?(cursor: String) {
+        let parts = cursor.split(separator: ".")
+        guard parts.count == 2, let revision = UInt64(parts[0]), let incarnation = UInt64(parts[1]) else { return nil }
+        self.revision = revision
+        self.incarnation = incarnation
+    }
+
+    public var cursor: String { "\(revision).\(incarnation)" }
+
+    public static func < (left: ConversationPosition, right: ConversationPosition) -> Bool {
+        (left.revision, left.incarnation) > (right.revision, right.incarnation)
+    }
+}

@@ -1,0 +1,22 @@
+/// The limits of conversations. Like `Limits`, they belong to the state machine version.
+public enum ConversationLimits {
+    public static let keyBytes = 256
+    public static let messageBytes: UInt64 = 768 << 10
+    public static let stateBytes: UInt64 = 64 << 10
+    /// The state and the history items of one turn together.
+    public static let changeBytes: UInt64 = 768 << 10
+    public static let itemsPerChange = 4_096
+    /// The turns of one conversation that are running or queued.
+    public static let openTurns = 1_000
+    /// How many of the preceding turns that did not commit are given to a turn.
+    public static let unfinishedTurns = 16
+    public static let idleSeconds: UInt32 = 10 * 366 * 24 * 60 * 60
+    static let checkpointsPerTurn = 256
+    static let checkpointBytesPerTurn: UInt64 = 1 << 20
+    /// What a row costs in memory besides its encoding.
+    static let conversationOverheadBytes: UInt64 = 1_024
+    static let rowOverheadBytes: UInt64 = 128
+    /// The budget of all conversations is `admission_limit_bytes` divided by this.
+    static let admissionDivisor: UInt64 = 4
+    static let erasureRetryMilliseconds: UInt64 = 5_000
+}

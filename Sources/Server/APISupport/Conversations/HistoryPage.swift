@@ -1,0 +1,42 @@
+package import APICore
+package import ClusterState
+import JSON
+
+/// A part of a conversation's history, for a client or a worker.
+package struct HistoryPage: Sendable {
+    /// A page ends with the item that reaches either of these.
+    package static let byteLimit = 1 << 20
+    package static let itemLimit = 1_000
+    package static let starts = Int(Int32.min)...Int(Int32.max)
+    package static let requestedItems = 1...Int(Int32.max)
+
+    package var items: [[UInt8]] = []
+    private let start: Int
+    private let length: Int
+
+    /// - Parameter start: a negative one counts from the end.
+    package static func read(
+        _ conversation: ConversationRecord, start: Int, limit: Int?, in state: ClusterState
+    ) async throws(Problem) -> HistoryPage {
+        let length = Int(clamping: conversation.historyLength)
+        var page = HistoryPage(start: start < 0 ? max(0, length + start) : min(start, length), length: length)
+        var bytes = 0
+        while page.items.count < min(limit ?? itemLimit, itemLimit), bytes < byteLimit,
+            let payload = state.historyItem(at: UInt64(page.start + page.items.count), of: conversation)
+        {
+            let item = try await state.bytes(of: payload)
+            page.items.append(item)
+            bytes += item.count
+        }
+        return page
+    }
+
+    package var answer: Answer {
+        .json { json in
+            json.name("items")
+            json.array(of: items) { $0.raw($1) }
+            json.field("start", start)
+            json.field("length", length)
+        }
+    }
+}

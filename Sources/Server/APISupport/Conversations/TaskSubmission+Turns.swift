@@ -1,0 +1,101 @@
+package import APICore
+import Access
+package import ClusterState
+import JSON
+import Orchestration
+import SwiftProtobuf
+
+extension TaskSubmission {
+    /// The fields of a task that a message may have. The conversation decides who runs a turn, and when.
+    package static let turnFields: [String] = TaskDraft.fields.filter { field in
+        let excluded = [
+            "task_type", "agents", "strategy", "plan", "selection", "depends_on", "auto_execute", "run_at", "team",
+            "baseline_task_id",
+        ]
+        return !excluded.contains(field)
+    }
+
+    package static let busyPolicies: [String: IfBusyCode] = [
+        "queue": .queue, "reject": .reject, "interrupt": .interrupt,
+    ]
+
+    /// Submits the message in the body. The route has checked that the caller may use the conversation.
+    package func submitTurn(_ call: Call, to name: ConversationName) async throws(Problem) -> Answer {
+        let wait = try call.wait(limits: limits)
+        var idempotency = try self.idempotency(call)
+        // The path lacks the owner, and can be longer than the route of a key may be.
+        idempotency?.route = "POST conversation \(name.digest)"
+        return try await respond(to: call, with: submit(call, under: idempotency, to: name), waiting: wait)
+    }
+
+    /// The checked task and message of a request's body.
+    func turnSubmission(_ call: Call, to name: ConversationName) async throws(Problem) -> SubmitTask {
+        let known = ["value", "if_busy"] + Self.turnFields
+        let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
+        var request = try turnRequest(body, call)
+        request.name = name
+        let agent = try await conversationAgent(name.agent, call)
+        try await require(.executeTasks, for: "a message continues a conversation", call)
+        if request.ifBusyCode == .interrupt { try await require(.cancelTasks, for: "if_busy is interrupt", call) }
+        var task = call
+        task.body = JSONWriter.document { json in
+            json.object { json in
+                json.field("task_type", agent.taskTypes.first ?? name.agent)
+                json.field("agents", strings: [name.agent])
+                if body["title"] == nil { json.field("title", "Message to \(name.agent)") }
+                // The sender's team must not see a turn of another user's conversation.
+                if name.user != call.caller.name { json.field("team", name.team.isEmpty ? nil : name.team) }
+                for field in Self.turnFields {
+                    guard let value = body[field] else { continue }
+                    json.name(field)
+                    json.raw(call.body[value.range])
+                }
+            }
+        }
+        var command = try await submission(task, isTurn: true).command
+        command.turn = request
+        return command
+    }
+
+    private func turnRequest(_ body: JSONNode, _ call: Call) throws(Problem) -> TurnRequest {
+        guard let value = body["value"] else { throw .invalid("value", "is required") }
+        guard value.range.count <= ConversationLimits.messageBytes else {
+            throw Problem(
+                .tooLarge,
+                "value has \(value.range.count) bytes; the limit is \(ConversationLimits.messageBytes). "
+                    + "Store large data elsewhere and send a reference")
+        }
+        var request = TurnRequest()
+        request.message = Payload(bytes: call.body[value.range])
+        if let choice = body["if_busy"] {
+            guard let code = Self.busyPolicies[choice.stringValue ?? ""] else {
+                throw .invalid("if_busy", "must be queue, reject or interrupt")
+            }
+            request.ifBusyCode = code
+        }
+        return request
+    }
+
+    private func conversationAgent(_ id: String, _ call: Call) async throws(Problem) -> AgentSpec {
+        var state = cluster.state
+        // Another node may have defined the agent a moment ago.
+        if state.agent(tenant: call.tenant, id: id)?.record.spec.isConversation != true { state = try await newest() }
+        try state.require(version: ClusterState.conversationsSince, for: "a conversation")
+        guard let agent = state.agent(tenant: call.tenant, id: id)?.record, agent.isUsable(in: call.caller.scope),
+            agent.spec.isConversation
+        else { throw .invalid("agent", "must be a worker's agent that is defined with conversation: true") }
+        return agent.spec
+    }
+
+    func refuseConversationAgents(in spec: TaskSpec, _ call: Call) throws(Problem) {
+        for step in spec.steps where !step.queue.isEmpty {
+            guard cluster.state.agent(tenant: call.tenant, id: step.agent)?.record.spec.isConversation == true else {
+                continue
+            }
+            throw .invalid(
+                "task_type",
+                "the agent \(step.agent) runs only the turns of conversations; send it a message with "
+                    + "POST /api/v1/agents/\(step.agent)/conversations/{key}/messages")
+        }
+    }
+}

@@ -1,0 +1,195 @@
+import APICore
+import APISupport
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import Orchestration
+import RaftServer
+import Storage
+import SwiftProtobuf
+import Telemetry
+
+extension ConversationRoutes {
+    /// A page of turns ends with the message that reaches this.
+    private static let turnPageBytes = 4 << 20
+    private static let reading: [Permission] = [.executeTasks, .readTasks]
+    private static let missing = Problem(Rejection.conversation(.unknown))
+
+    func send(_ call: Call) async throws(Problem) -> Answer {
+        let name = try await authorizedName(call, for: Self.reading)
+        let answer = try await submission.submitTurn(call, to: name)
+        if answer.headers[.idempotencyReplayed] == nil { messages.increment() }
+        return answer
+    }
+
+    func readConversation(_ call: Call) async throws(Problem) -> Answer {
+        let (conversation, state) = try await findReadable(call)
+        let value = try await state.bytes(of: conversation.state)
+        return .json { json in
+            conversation.writeSummary(to: &json)
+            json.field("state", raw: value.isEmpty ? nil : privacy.redacted(json: value))
+        }
+    }
+
+    func readHistory(_ call: Call) async throws(Problem) -> Answer {
+        let starts = HistoryPage.starts
+        guard let start = Int(call.query["start"] ?? "0"), starts.contains(start) else {
+            throw .badRequest("start", "must be a whole number from \(starts.lowerBound) to \(starts.upperBound)")
+        }
+        let limit = try call.number("limit", in: HistoryPage.requestedItems)
+        let (conversation, state) = try await findReadable(call)
+        return try await Problem.offLoop {
+            var page = try await HistoryPage.read(conversation, start: start, limit: limit, in: state)
+            page.items = page.items.map { privacy.redacted(json: $0) }
+            return page.answer
+        }
+    }
+
+    func listTurns(_ call: Call) async throws(Problem) -> Answer {
+        let limit = try call.limit(limits)
+        let before = try call.number("before", in: Self.turnNumbers) ?? .max
+        let (conversation, state) = try await findReadable(call)
+        return try await Problem.offLoop {
+            try await page(of: state.turns(of: conversation, before: UInt64(before), limit: limit), in: state)
+        }
+    }
+
+    private func page(of turns: [TurnRecord], in state: ClusterState) async throws(Problem) -> Answer {
+        var shown: [(turn: TurnRecord, message: [UInt8])] = []
+        var bytes = 0
+        for turn in turns where bytes < Self.turnPageBytes {
+            let message = try await state.bytes(of: turn.message)
+            shown.append((turn, privacy.redacted(json: message)))
+            bytes += message.count
+        }
+        return .json { json in
+            json.name("turns")
+            json.array(of: shown) { json, element in
+                json.object { json in
+                    json.field("number", element.turn.number)
+                    json.field("task_id", element.turn.taskID)
+                    json.field("sender", element.turn.sender)
+                    json.field("message", raw: element.message)
+                    json.field("created_at", WallTime(unsigned: element.turn.createdWall).rfc3339)
+                }
+            }
+        }
+    }
+
+    func delete(_ call: Call) async throws(Problem) -> Answer {
+        let (conversation, state) = try await find(call, for: [.deleteTasks])
+        var command = ConversationDeleted()
+        command.incarnation = conversation.incarnation
+        command.requestedBy = call.caller.name
+        let outcome: Outcome
+        do throws(RequestError) {
+            outcome = try await propose(.conversationDeleted(command), for: call)
+        } catch {
+            throw Problem(write: error)
+        }
+        if case .rejected(let rejection) = outcome { throw refusal(rejection) }
+        try await Problem.offLoop { await discardCopies(ofTurnsOf: conversation, in: state) }
+        return nothing()
+    }
+
+    /// Removes the cached tasks, and without PostgreSQL their large values, which the projector deletes otherwise.
+    private func discardCopies(ofTurnsOf conversation: ConversationRecord, in state: ClusterState) async {
+        for key in state.turns(of: conversation, before: .max, limit: .max).compactMap(\.task) {
+            submission.tasks.archive?.remove(key, in: state)
+            if submission.tasks.store == nil { try? await files?.discardValues(of: key) }
+        }
+    }
+
+    func list(_ call: Call) async throws(Problem) -> Answer {
+        let limit = try call.limit(limits)
+        let start = call.query["cursor"].flatMap { ConversationPosition(cursor: $0) }
+        guard start != nil || call.query["cursor"] == nil else {
+            throw .badRequest("cursor", "is not a cursor returned by this API")
+        }
+        let agent = call.query["agent"] ?? ""
+        let caller = call.caller
+        let state = try await newest()
+        let found: [ConversationRecord] = try await Problem.offLoop {
+            state.conversations(tenant: caller.tenant, from: start, limit: limit + 1) { name in
+                (agent.isEmpty || name.agent == agent) && caller.may(.readTasks) && caller.reaches(name.ownership)
+                    && (caller.reachesAllTasks || name.ownership.isOwned(by: caller.name))
+            }
+        }
+        var shown = Array(found.prefix(limit))
+        for permission in Self.reading {
+            let requests = shown.map {
+                ObjectAuthorizer.Request(permission, of: $0.name.ownership, in: call.policyContext)
+            }
+            let decisions = try await context.objects.decisions(on: requests, for: caller)
+            shown = zip(shown, decisions).compactMap { $1 == .allowed ? $0 : nil }
+        }
+        let next: String? = found.count > limit ? ConversationPosition(found[limit]).cursor : nil
+        var answer = Answer.json { json in
+            json.name("conversations")
+            json.array(of: shown) { json, conversation in json.object { conversation.writeSummary(to: &$0) } }
+            json.field("next_cursor", next)
+        }
+        answer.link(next: next, of: call)
+        return answer
+    }
+
+    // MARK: Access
+
+    private func findReadable(_ call: Call) async throws(Problem) -> (ConversationRecord, ClusterState) {
+        let found = try await find(call, for: Self.reading)
+        guard call.caller.may(.readTasks) else {
+            throw Problem(.forbidden, "permission \(Permission.readTasks.rawValue) is required")
+        }
+        return found
+    }
+
+    /// The read is linearizable, so that a client sees the state of a turn whose result another node has returned.
+    private func find(
+        _ call: Call, for permissions: [Permission]
+    ) async throws(Problem) -> (ConversationRecord, ClusterState) {
+        let name = try await authorizedName(call, for: permissions)
+        let state = try await newest()
+        guard let conversation = state.conversation(named: name, tenant: call.tenant) else { throw Self.missing }
+        return (conversation, state)
+    }
+
+    /// The decision depends only on the owner, so it does not reveal whether the conversation exists.
+    private func authorizedName(_ call: Call, for permissions: [Permission]) async throws(Problem) -> ConversationName {
+        var name = ConversationName()
+        name.agent = call.parameters[0]
+        name.key = call.parameters[1]
+        guard name.key.utf8.count <= ConversationLimits.keyBytes, !name.key.utf8.contains(0) else {
+            throw .badRequest("key", "must be 1 to \(ConversationLimits.keyBytes) bytes long, without U+0000")
+        }
+        if let team = call.query["team"] {
+            guard call.query["user"] == nil else { throw .badRequest("team", "use either team or user, not both") }
+            guard TeamName.isValid(team) else { throw .badRequest("team", "must be \(TeamName.expectation)") }
+            name.team = team
+        } else {
+            name.user = call.query["user"] ?? call.caller.name
+            guard (1...Limits.version1.principalBytes).contains(name.user.utf8.count) else {
+                throw .badRequest("user", "must be the name of a user")
+            }
+        }
+        for permission in permissions {
+            let request = ObjectAuthorizer.Request(permission, of: name.ownership, in: call.policyContext)
+            try await require(request, call, named: "conversation", missing: Self.missing)
+        }
+        return name
+    }
+}
+
+extension ConversationRecord {
+    fileprivate func writeSummary(to json: inout JSONWriter) {
+        json.field("agent", name.agent)
+        json.field("key", name.key)
+        json.field("user", name.user.isEmpty ? nil : name.user)
+        json.field("team", name.team.isEmpty ? nil : name.team)
+        json.field("turns", lastTurn)
+        json.field("queued_turns", openTurnCount)
+        json.field("history_length", historyLength)
+        json.field("created_at", WallTime(unsigned: createdWall).rfc3339)
+        json.field("updated_at", WallTime(unsigned: updatedWall).rfc3339)
+    }
+}

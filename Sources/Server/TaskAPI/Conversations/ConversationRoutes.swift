@@ -1,0 +1,86 @@
+package import APICore
+package import APISupport
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import Orchestration
+package import Storage
+import Telemetry
+
+/// Sends messages to conversations, and reads and deletes them.
+package struct ConversationRoutes: RouteGroup, RequestHandler {
+    static let turnNumbers = 1...Int(UInt32.max)
+
+    package let context: APIContext
+    let submission: TaskSubmission
+    let privacy: JournalPolicy
+    let files: FileStore?
+    let messages: Counter
+
+    package init(_ context: APIContext, submission: TaskSubmission, privacy: JournalPolicy, files: FileStore?) {
+        self.context = context
+        self.submission = submission
+        self.privacy = privacy
+        self.files = files
+        messages = context.registry.counter(
+            "amas_conversation_messages_total", help: "Messages that conversations accepted through this node.")
+    }
+
+    package var schemas: [NamedSchema] { Schemas.conversations }
+
+    package var routes: [Route] {
+        let path = "/api/v1/agents/{agent_id}/conversations/{key}"
+        let owner = [
+            QueryParameter("team", "The team that owns the conversation.", Schemas.teamName),
+            QueryParameter(
+                "user", "The user who owns the conversation. Default: the caller.",
+                Schemas.text(1...Limits.version1.principalBytes)),
+        ]
+        let limit = QueryParameter("limit", "Maximum number of items per page.", PageRequest.limitSchema)
+        let range = [
+            QueryParameter(
+                "start", "Position of the first item. A negative one counts from the end.",
+                Schemas.whole(HistoryPage.starts)),
+            QueryParameter(
+                "limit", "Maximum number of items. A page may have fewer.", Schemas.whole(HistoryPage.requestedItems)),
+        ]
+        let before = QueryParameter("before", "Only turns with a lower number.", Schemas.whole(Self.turnNumbers))
+        let agent = QueryParameter("agent", "Only the conversations of this agent.", Schemas.string)
+        let cursor = QueryParameter("cursor", "The next_cursor of the previous page.", Schemas.position)
+        return [
+            Route(
+                method: .post, path: "\(path)/messages", access: .needs(.createTasks),
+                traits: RouteTraits(log: .failures), operation: "create_turn",
+                summary: "Send a message to a conversation, which is created if necessary. Also needs task:execute.",
+                query: owner, headers: ["Idempotency-Key", "Prefer"], body: .json(schema: "NewTurn", isOptional: false),
+                responses: [
+                    .init(201, "The task of the turn.", schema: "Task"),
+                    .init(409, "The conversation is busy, or a limit is reached.", schema: "Problem"),
+                ], handler: send),
+            Route(
+                method: .get, path: path, access: .needs(.executeTasks), operation: "read_conversation",
+                summary: "Get a conversation with its state.", query: owner,
+                responses: [.init(200, "The conversation.", schema: "Conversation")], handler: readConversation),
+            Route(
+                method: .get, path: "\(path)/history", access: .needs(.executeTasks),
+                operation: "read_conversation_history", summary: "Get a part of a conversation's history.",
+                query: owner + range, responses: [.init(200, "The items.", schema: "ConversationHistory")],
+                handler: readHistory),
+            Route(
+                method: .get, path: "\(path)/turns", access: .needs(.executeTasks), operation: "list_turns",
+                summary: "List the turns of a conversation, newest first.", query: owner + [limit, before],
+                responses: [.init(200, "One page of results.", schema: "TurnList")], handler: listTurns),
+            Route(
+                method: .delete, path: path, access: .needs(.deleteTasks), operation: "delete_conversation",
+                summary: "Delete a conversation with its state, history and turns. Unfinished turns are cancelled.",
+                query: owner, responses: [.init(204, "The conversation is deleted.")], handler: delete),
+            Route(
+                method: .get, path: "/api/v1/conversations", access: .needs(.executeTasks),
+                operation: "list_conversations",
+                summary: "List the conversations that the caller may use, the most recently active first.",
+                query: [agent, limit, cursor],
+                responses: [.init(200, "One page of results.", schema: "ConversationList")], handler: list),
+        ]
+    }
+}

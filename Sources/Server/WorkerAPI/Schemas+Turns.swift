@@ -1,0 +1,34 @@
+import APICore
+import APISupport
+import ClusterState
+import JSON
+
+extension Schemas {
+    static let turns: [NamedSchema] = [
+        (
+            "WorkHistory",
+            underLease([:], optional: ["start": whole(HistoryPage.starts), "limit": whole(HistoryPage.requestedItems)])
+        ),
+        ("WorkHistoryPage", record(["items": list(of: anything), "start": integer, "length": integer])),
+        (
+            "LeasedTurn",
+            record([
+                "key": string, "turn": integer, "sender": string, "message": anything, "state": anything,
+                "history_length": integer, "unfinished_turns": list(of: unfinishedTurn),
+            ])
+        ),
+    ]
+
+    static let jobConversation: JSONValue = record(["key": string, "turn": integer])
+
+    static let conversationChange: JSONValue = object(
+        [
+            "state": anything, "append": boundedList(of: anything, 0...ConversationLimits.itemsPerChange),
+            "replace": boolean,
+        ], isClosed: true)
+
+    private static let unfinishedTurn: JSONValue = record([
+        "task_id": string, "status": string, "sender": string, "message": anything,
+        "checkpoints": list(of: record(["name": string, "value": anything])), "omitted_checkpoints": integer,
+    ])
+}

@@ -1,0 +1,117 @@
+import APICore
+import APISupport
+import ClusterState
+import JSON
+import Orchestration
+import SwiftProtobuf
+import Workers
+
+extension WorkRoutes {
+    private struct LeasedTurn {
+        let conversation: ConversationRecord
+        let turn: TurnRecord
+        let state: ClusterState
+    }
+
+    /// `POST /api/v1/work/conversation`
+    func readConversation(_ call: Call) async throws(Problem) -> Answer {
+        var fields = try fields(of: call, known: ["lease"])
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        try fields.check()
+        let leased = try await leasedTurn(text, call)
+        let message = try await leased.state.bytes(of: leased.turn.message)
+        let value = try await leased.state.bytes(of: leased.conversation.state)
+        var unfinished: [[UInt8]] = []
+        for turn in leased.state.unfinishedTurns(of: leased.conversation, before: leased.turn.number) {
+            unfinished.append(try await document(ofUnfinished: turn, in: leased.state))
+        }
+        return .json { json in
+            json.field("key", leased.conversation.name.key)
+            json.field("turn", leased.turn.number)
+            json.field("sender", leased.turn.sender)
+            json.field("message", raw: message)
+            json.field("state", raw: value.isEmpty ? nil : value)
+            json.field("history_length", leased.conversation.historyLength)
+            json.name("unfinished_turns")
+            json.array(of: unfinished) { $0.raw($1) }
+        }
+    }
+
+    /// `POST /api/v1/work/history`
+    func readHistory(_ call: Call) async throws(Problem) -> Answer {
+        var fields = try fields(of: call, known: ["lease", "start", "limit"])
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        let start = fields.integer("start", Int64(HistoryPage.starts.lowerBound)...Int64(HistoryPage.starts.upperBound))
+        let limit = fields.integer("limit", 1...Int64(HistoryPage.requestedItems.upperBound)).map { Int($0) }
+        try fields.check()
+        let leased = try await leasedTurn(text, call)
+        return try await HistoryPage.read(leased.conversation, start: Int(start ?? 0), limit: limit, in: leased.state)
+            .answer
+    }
+
+    private func leasedTurn(_ text: String, _ call: Call) async throws(Problem) -> LeasedTurn {
+        let step = try await readingLease(text, call)
+        guard step.job.task.spec.isTurn else { throw .invalid("lease", "is not for a turn of a conversation") }
+        let state = cluster.state
+        // A later turn may have committed since the lease was checked.
+        guard let (conversation, turn) = state.turn(of: step.key), !conversation.hasErasure,
+            turn.number > conversation.lastCommittedTurn
+        else { throw Problem(step.staleLease) }
+        return LeasedTurn(conversation: conversation, turn: turn, state: state)
+    }
+
+    private func document(ofUnfinished turn: TurnRecord, in state: ClusterState) async throws(Problem) -> [UInt8] {
+        let message = try await state.bytes(of: turn.message)
+        var stored: [(name: String, value: [UInt8])] = []
+        for copy in turn.checkpoints { stored.append((copy.name, try await state.bytes(of: copy.value))) }
+        return JSONWriter.document { json in
+            json.object { json in
+                json.field("task_id", turn.taskID)
+                json.field("status", turn.status?.name)
+                json.field("sender", turn.sender)
+                json.field("message", raw: message)
+                json.name("checkpoints")
+                json.array(of: stored) { json, checkpoint in
+                    json.object { json in
+                        json.field("name", checkpoint.name)
+                        json.field("value", raw: checkpoint.value)
+                    }
+                }
+                json.field("omitted_checkpoints", turn.omittedCheckpoints)
+            }
+        }
+    }
+
+    /// The field `conversation` of a completion, whose body was parsed without the field's content.
+    func conversationChange(_ field: JSONNode?, _ call: Call) throws(Problem) -> ConversationChange? {
+        guard let field else { return nil }
+        guard case .object = field.value else {
+            throw .invalid("conversation", "must be an object, not \(field.typeName)")
+        }
+        let text = Array(call.body[field.range])
+        let body = try JSONNode.body(text, limits, opaque: ["state", "append"]).node
+        var fields = try body.fields(["state", "append", "replace"], at: "conversation")
+        var change = ConversationChange()
+        change.replacesHistory = fields.flag("replace") ?? false
+        try fields.check(within: "conversation")
+        if let state = body["state"] {
+            try Self.limit("the bytes of a conversation's state", state.range.count, to: ConversationLimits.stateBytes)
+            change.state = Payload(bytes: text[state.range])
+        }
+        guard let append = body["append"] else { return change }
+        guard case .array = append.value else {
+            throw .invalid("conversation.append", "must be an array, not \(append.typeName)")
+        }
+        let items = RawJSON.elements(of: text[append.range])
+        let bytes = items.reduce(Int(change.state.length)) { $0 + $1.count }
+        try Self.limit("the history items of a turn", items.count, to: UInt64(ConversationLimits.itemsPerChange))
+        try Self.limit("the bytes of a turn's state and history items", bytes, to: ConversationLimits.changeBytes)
+        change.items = items.map { Payload(bytes: $0) }
+        return change
+    }
+
+    private static func limit(_ subject: String, _ count: Int, to limit: UInt64) throws(Problem) {
+        guard count > limit else { return }
+        throw Problem(.tooLarge, "the limit for \(subject) is \(limit), not \(count); \(LeasedStep.largeDataRemedy)")
+    }
+}

@@ -1,0 +1,39 @@
+import SwiftProtobuf
+
+@testable import ClusterState
+
+extension Invariants {
+    static func indexConversations(of tables: Tables, in indexes: inout Indexes) {
+        for (_, row) in tables.conversations.rows {
+            indexes.conversations.conversationChanged(from: nil, to: row.record)
+            indexes.payloadsChanged(from: [], to: row.record.payloadParts)
+        }
+        for (key, row) in tables.turns.rows {
+            indexes.conversations.turnChanged(key, from: nil, to: row.record)
+            indexes.payloadsChanged(from: [], to: row.record.payloadParts)
+        }
+        for (_, row) in tables.historyItems.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
+    }
+
+    static func conversationProblems(_ state: ClusterState) -> [String] {
+        var rebuilt = Indexes()
+        indexConversations(of: state.tables.wrappedValue, in: &rebuilt)
+        let kept = state.indexes.conversations
+        let right = rebuilt.conversations
+        var problems: [String] = []
+        func require(_ name: String, _ holds: Bool) { if !holds { problems.append("conversations: \(name)") } }
+        require("rows", state.areConversationsConsistent)
+        require("names", kept.names.elementsEqual(right.names) { $0 == $1 })
+        require("turns", kept.turns.elementsEqual(right.turns) { $0 == $1 })
+        require("owners", kept.ownerBytes.elementsEqual(right.ownerBytes) { $0 == $1 })
+        require("activity", kept.activity.elementsEqual(right.activity))
+        require("due", kept.due.elementsEqual(right.due))
+        require("sums", kept.bytes == right.bytes && kept.queuedTurns == right.queuedTurns)
+        for (task, _) in kept.turns {
+            require("a deleted task has a message", !state.isDeleted(task))
+            guard let record = state.tables.tasks[task], record.awaitsTurn else { continue }
+            require("a queued turn runs", record.jobs.isEmpty && record.status == .pending)
+        }
+        return problems
+    }
+}
