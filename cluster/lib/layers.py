@@ -32,8 +32,8 @@ PYTHON_LAYERS = [
     ["_replay"],
     ["_output"],
     ["_checkpoints"],
-    ["_waits", "_operations"],
-    ["_worker", "context", "outcome", "worker"],
+    ["_waits", "_operations", "_conversations"],
+    ["_worker", "context", "outcome", "worker", "async_client"],
     ["adapters", "testing", "__init__"],
 ]
 

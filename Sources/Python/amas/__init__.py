@@ -1,8 +1,11 @@
 """Client and worker for AMAS. The manual is docs/workers.md in the repository."""
 
+from ._conversations.history import History
+from ._conversations.turn import UnfinishedTurn
 from ._operations import Selected
+from .async_client import AsyncClient, AsyncConversation
 from .checkpoint import Checkpoint, RetryPolicy
-from .client import Client, Task, TaskFailed
+from .client import Client, Conversation, Task, TaskFailed
 from .context import Approval, Context, current
 from .errors import (
     AccessDenied,
@@ -23,12 +26,16 @@ __all__ = [
     "APIError",
     "AccessDenied",
     "Approval",
+    "AsyncClient",
+    "AsyncConversation",
     "AsyncStream",
     "Cancelled",
     "Checkpoint",
     "Client",
     "Context",
+    "Conversation",
     "Error",
+    "History",
     "Interrupted",
     "NonRetryableError",
     "Rejected",
@@ -42,6 +49,7 @@ __all__ = [
     "TaskFailed",
     "Transcript",
     "Unavailable",
+    "UnfinishedTurn",
     "Worker",
     "current",
 ]

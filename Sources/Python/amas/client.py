@@ -12,12 +12,13 @@ import time
 import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
+from ._transport.abandonment import check_not_abandoned
 from ._transport.endpoints import CONNECTION_ERRORS, Transport, within
 from ._values.encoding import encode
-from .errors import Error
+from .errors import APIError, Error
 from .streams import AsyncStream, Pages, Stream
 
 FINISHED: frozenset[str] = frozenset({"completed", "failed", "cancelled"})
@@ -33,6 +34,9 @@ ITEMS_IDLE_SECONDS: float = 7
 # A move waits for a worker's dry replay.
 MOVE_SECONDS: float = 90
 UPLOAD_SECONDS: float = 70
+HISTORY_PAGE_ITEMS: int = 500
+CONVERSATION_KEY_BYTES: int = 256
+IfBusy = Literal["queue", "reject", "interrupt"]
 
 
 class Task(dict[str, Any]):
@@ -83,7 +87,7 @@ class Task(dict[str, Any]):
 
 
 class TaskFailed(Error):
-    """The task of `Client.run` failed or was cancelled."""
+    """The task of `Client.run` or `Conversation.ask` failed or was cancelled."""
 
     def __init__(self, task: Task) -> None:
         super().__init__(task)
@@ -126,6 +130,7 @@ class Client:
 
     def submit(
         self,
+        /,
         task_type: str,
         parameters: Mapping[str, object] | None = None,
         *,
@@ -137,6 +142,7 @@ class Client:
 
     def run(
         self,
+        /,
         task_type: str,
         parameters: Mapping[str, object] | None = None,
         *,
@@ -147,11 +153,11 @@ class Client:
         """Submits a task and waits for it. Raises `TaskFailed` unless it completes."""
         deadline = time.monotonic() + timeout
         task = self._submit(task_type, parameters, fields, idempotency_key, wait=_poll_seconds(deadline))
-        if not task.finished:
-            task = self.wait(task.id, timeout=deadline - time.monotonic())
-        if task.status != "completed":
-            raise TaskFailed(task)
-        return task
+        return self._completed(task, deadline)
+
+    def conversation(self, agent: str, key: str, *, team: str | None = None, user: str | None = None) -> "Conversation":
+        """The caller's conversation with this key, or that of a team or another user. Its first message creates it."""
+        return Conversation(self, agent, key, team, user)
 
     def get(self, task_id: str) -> Task:
         return self._get(task_id, wait=0)
@@ -253,6 +259,7 @@ class Client:
                     return
                 with contextlib.suppress(*CONNECTION_ERRORS):
                     for message in _messages(response):
+                        check_not_abandoned()
                         if "id" in message:
                             headers["Last-Event-ID"] = message["id"]
                         event = json.loads(message.get("data", "{}"))
@@ -323,6 +330,13 @@ class Client:
         body = encode({"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields})
         return self._call("POST", "/tasks", body, {"Idempotency-Key": key or uuid.uuid4().hex}, wait)
 
+    def _completed(self, task: Task, deadline: float) -> Task:
+        if not task.finished:
+            task = self.wait(task.id, timeout=deadline - time.monotonic())
+        if task.status != "completed":
+            raise TaskFailed(task)
+        return task
+
     def _get(self, task_id: str, wait: int) -> Task:
         # The node may not be the one that accepted the task.
         return self._call("GET", f"{_path(task_id)}?consistency=strong", b"", {}, wait)
@@ -345,6 +359,90 @@ class Client:
 
     def _read(self, path: str) -> Any:
         return self._transport.call("GET", path, timeout=UPLOAD_SECONDS, retry=within(self._retry_seconds))
+
+
+class Conversation:
+    """A handle from `Client.conversation`. It holds no state, and is safe to share between threads."""
+
+    def __init__(self, client: Client, agent: str, key: str, team: str | None, user: str | None) -> None:
+        check_conversation_key(key)
+        self.agent: str = agent
+        self.key: str = key
+        self._client: Client = client
+        owner = {"team": team, "user": user}
+        self._owner: dict[str, str] = {name: value for name, value in owner.items() if value is not None}
+
+    def send(
+        self, /, value: object, *, if_busy: IfBusy = "queue", idempotency_key: str | None = None, **fields: object
+    ) -> Task:
+        """Adds a turn once, however often the request is repeated. `fields` are a task's optional fields."""
+        return self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, wait=0)
+
+    def ask(
+        self,
+        /,
+        value: object,
+        *,
+        timeout: float = math.inf,
+        if_busy: IfBusy = "queue",
+        idempotency_key: str | None = None,
+        **fields: object,
+    ) -> Any:
+        """Sends a message, and returns what the agent returns. Raises `TaskFailed` unless the turn completes."""
+        deadline = time.monotonic() + timeout
+        task = self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, _poll_seconds(deadline))
+        return self._client._completed(task, deadline).data
+
+    def state(self) -> dict[str, Any]:
+        """The JSON of the state after the last completed turn. It is empty if the conversation does not exist."""
+        return dict(self._read("").get("state") or {})
+
+    def history(self, last: int | None = None) -> list[Any]:
+        """The JSON of all items or of the `last` ones, oldest first. It is empty if the conversation does not exist."""
+        if last is not None and last < 0:
+            raise ValueError(f"last is {last}; it must be at least 0")
+        items: list[Any] = []
+        start = -(last or 0)
+        while last is None or len(items) < last:
+            page = self._read("/history", start=start, limit=HISTORY_PAGE_ITEMS)
+            if not page.get("items"):
+                break
+            items += page["items"]
+            start = page["start"] + len(page["items"])
+            if start >= page["length"]:
+                break
+        return items[:last]
+
+    def delete(self) -> None:
+        """Erases the state, the history and the turns, if there are any. The key then starts empty."""
+        self._request("DELETE", self._path(""))
+
+    def _send(self, message: dict[str, object], key: str | None, wait: int) -> Task:
+        headers = {"Idempotency-Key": key or uuid.uuid4().hex}
+        return self._client._call("POST", self._path("/messages"), encode(message), headers, wait)
+
+    def _read(self, suffix: str, **query: object) -> Any:
+        return self._request("GET", self._path(suffix, consistency="strong", **query))
+
+    def _request(self, method: str, path: str) -> Any:
+        retry = within(self._client._retry_seconds)
+        try:
+            return self._client._transport.call(method, path, timeout=REQUEST_SECONDS, retry=retry)
+        except APIError as error:
+            if error.code != "not_found":
+                raise
+            return {}
+
+    def _path(self, suffix: str, **query: object) -> str:
+        path = f"/agents/{quote(self.agent, safe='')}/conversations/{quote(self.key, safe='')}{suffix}"
+        return f"{path}?{urlencode({**self._owner, **query})}".removesuffix("?")
+
+
+def check_conversation_key(key: object) -> None:
+    if not isinstance(key, str):
+        raise TypeError(f"the key of a conversation is of type {type(key).__name__}; it must be text")
+    if not 1 <= (size := len(key.encode())) <= CONVERSATION_KEY_BYTES:
+        raise ValueError(f"the key of a conversation has {size} bytes; it must have 1 to {CONVERSATION_KEY_BYTES}")
 
 
 def _path(task_id: str) -> str:

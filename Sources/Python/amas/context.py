@@ -18,6 +18,8 @@ from ._checkpoints.attempt import POLL_SECONDS, Attempt, attempt_of
 from ._checkpoints.patches import Patches
 from ._checkpoints.scopes import Scope
 from ._checkpoints.steps import Steps
+from ._conversations.history import History
+from ._conversations.turn import Turn, UnfinishedTurn
 from ._digests.fingerprint import Opaque
 from ._operations import Selected
 from ._replay import cancellation
@@ -74,6 +76,51 @@ class Context(Opaque):
         self.deadline: str | None = job["deadline"]
         self.budget_left_usd: float | None = job["budget_left_usd"]
         self.traceparent: str | None = job["traceparent"]
+        self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
+
+    @property
+    def message(self) -> Any:
+        """The JSON value that has started this turn of a conversation."""
+        return self._require_turn().message
+
+    @property
+    def sender(self) -> str:
+        """Who has sent the message. The cluster sets it."""
+        return self._require_turn().sender
+
+    @property
+    def conversation_key(self) -> str:
+        return self._require_turn().key
+
+    @property
+    def turn(self) -> int:
+        """The number of this turn, from 1. Failed and cancelled turns count."""
+        return self._require_turn().number
+
+    @property
+    def state(self) -> dict[str, Any]:
+        """The conversation's state. Its changes commit with the turn's result. It is read-only inside a checkpoint."""
+        return self._require_turn().guard.visible_state()
+
+    @state.setter
+    def state(self, content: dict[str, Any]) -> None:
+        content = dict(content)
+        self.state.clear()
+        self.state.update(content)
+
+    @property
+    def history(self) -> History:
+        """The conversation's history, with the same rules as `state`."""
+        return self._require_turn().history
+
+    @history.setter
+    def history(self, items: Iterable[object]) -> None:
+        self.history.replace(items)
+
+    @property
+    def unfinished_turns(self) -> list[UnfinishedTurn]:
+        """The turns that have failed or were cancelled since the last completed one, oldest first."""
+        return self._require_turn().unfinished
 
     @property
     def base_url(self) -> str:
@@ -303,6 +350,13 @@ class Context(Opaque):
             return partial.replace(path)
         finally:
             partial.unlink(missing_ok=True)
+
+    def _require_turn(self) -> Turn:
+        if not self._turn:
+            raise NonRetryableError(
+                f"this task is not a turn of a conversation; register the agent {self.agent} with conversation=True"
+            )
+        return self._turn
 
     def _upload_or_target(self, upload: str | None) -> str:
         if upload:

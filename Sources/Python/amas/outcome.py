@@ -9,11 +9,13 @@ from typing import Any
 from ._checkpoints.attempt import RELEASE, Attempt
 from ._checkpoints.divergence import Diverged
 from ._checkpoints.dry_replay import DryReplay, PathEnded
+from ._conversations.history import History
 from ._transport.endpoints import log
 from ._transport.lease import check_size
 from ._values.conversion import to_plain_json
 from ._values.encoding import clean, encode
 from ._values.exceptions import members_of, message_of, traceback_of
+from .context import Context
 from .errors import Cancelled, Interrupted, NonRetryableError, RetryLater
 
 ERROR_BYTES: int = 4_000
@@ -125,10 +127,14 @@ def _succeed(attempt: Attempt, value: object) -> None:
         given = {"summary": value.summary, "output": value.output, "quality": value.quality}
         fields = {name: field for name, field in given.items() if field is not None}
         value = value.data
+    if isinstance(attempt.context, Context) and attempt.context._turn:
+        fields["conversation"] = attempt.context._turn.change()
     _complete(attempt, fields, "the result", ("result", _encode_result(value)))
 
 
 def _encode_result(value: object) -> bytes:
+    if isinstance(value, History):
+        value = list(value)
     try:
         try:
             encoded = encode(value)

@@ -114,6 +114,7 @@ class Worker:
         agent_id: str | None = None,
         /,
         *,
+        conversation: bool = ...,
         replay_model_calls: bool = ...,
         child_task_types: Sequence[str] = ...,
         cancel_grace_seconds: int = ...,
@@ -125,6 +126,8 @@ class Worker:
 
         `definition` has further fields of POST /api/v1/agents, such as `prompt`, used if the agent does not exist yet.
         If it exists and lacks `replay_model_calls`, `child_task_types` or `cancel_grace_seconds`, it does not run.
+
+        With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
         """
         definitions.validate(definition)
 
@@ -225,6 +228,8 @@ class Worker:
         # With more agents than a claim can name, the worker takes any step, and releases those that it cannot run.
         if len(self._agents) <= CLAIM_AGENTS:
             fields["agents"] = list(self._agents)
+        if any(definition.get("conversation") for definition in self._definitions):
+            fields["conversations"] = True
         if self.version:
             fields |= {"version": self.version, "features": ["dry_replay"]}
         body = encode({**fields, "protocol": 2})

@@ -12,17 +12,18 @@ def test_the_chat_continues_a_reply_that_was_cut_off(cluster, client, spawn):
     cluster.simulate("groq", replies=replies, faults=[{"kind": "stall", "skip": 1, "first": 1, "after_chunks": 5}])
     first = spawn(EXAMPLES / "chat.py")
     await_agent(cluster, "chat")
-    task = client.submit("chat", max_attempts=1)
-    for message in "I am Ada.", "Who am I?", "bye":
-        client.send(task.id, "user", message)
+    chat = client.conversation("chat", "ada")
+    assert chat.ask("I am Ada.", timeout=TIMEOUT) == "Hello Ada."
+    task = chat.send("Who am I?", max_attempts=1)
     stream, items = client.stream(task.id), []
     while "Unfinished" not in amas.Transcript(items).text:
         items.append(next(stream))
     first.kill()
     spawn(EXAMPLES / "chat.py")
-    history = client.wait(task.id, timeout=TIMEOUT).data
+    assert client.wait(task.id, timeout=TIMEOUT).data == "You are Ada."
+    history = chat.history()
     assert [turn["content"] for turn in history] == ["I am Ada.", "Hello Ada.", "Who am I?", "You are Ada."]
-    assert amas.Transcript([*items, *stream]).text == client.stream(task.id).text() == "Hello Ada.\nYou are Ada.\n"
+    assert amas.Transcript([*items, *stream]).text == client.stream(task.id).text() == "You are Ada."
     assert provider_calls(cluster) == 3
 
 

@@ -283,7 +283,7 @@ class Steps:
     def _level(self, call: Call) -> Iterator[None]:
         level = call.level = Level(self._attempt, call)
         try:
-            with Inside(level.root):
+            with Inside(level.root), self._attempt.around_function(call):
                 yield
         finally:
             level.is_open = False

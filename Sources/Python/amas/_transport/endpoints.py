@@ -18,6 +18,7 @@ from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 from ..errors import AccessDenied, APIError, Unavailable
+from .abandonment import check_not_abandoned
 from .batches import LARGEST_BODY_BYTES, MEMBERS, Batcher
 from .dev_node import running_node
 from .responses import FIRST_READ_BYTES, begin_response, plain_content
@@ -276,6 +277,7 @@ class Transport:
         while True:
             first, delay = self._current, 0
             for number in range(first, first + count):
+                check_not_abandoned()
                 index = number % count
                 failure: Exception
                 try:

@@ -12,16 +12,17 @@ from .._values.encoding import encode
 from ..context import Context
 from ..errors import APIError, NonRetryableError
 
-# A job has the first two. Without the third, `ctx.spawn` fails by itself.
-JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds")
+# A job has these. Without `child_task_types`, `ctx.spawn` fails by itself.
+JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds", "conversation")
 OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
 LONGEST_GRACE_SECONDS: int = 3_600
 
 
 def validate(definition: Mapping[str, object]) -> None:
     """The cluster does not see the definition of a worker whose key may not create agents."""
-    if not isinstance(replays := definition.get("replay_model_calls", False), bool):
-        raise TypeError(f"replay_model_calls is {replays!r}; it must be True or False")
+    for name in "replay_model_calls", "conversation":
+        if not isinstance(value := definition.get(name, False), bool):
+            raise TypeError(f"{name} is {value!r}; it must be True or False")
     grace = definition.get("cancel_grace_seconds", 0)
     if type(grace) is not int or not 0 <= grace <= LONGEST_GRACE_SECONDS:
         raise ValueError(f"cancel_grace_seconds is {grace!r}; it must be an integer from 0 to {LONGEST_GRACE_SECONDS}")
@@ -32,8 +33,10 @@ def validate(definition: Mapping[str, object]) -> None:
 
 def create(transport: Transport, definition: Mapping[str, Any]) -> None:
     headers = {"Idempotency-Key": uuid.uuid4().hex}
+    # A cluster without conversations rejects the field.
+    body = encode({name: value for name, value in definition.items() if name != "conversation" or value})
     try:
-        transport.call("POST", "/agents", encode(definition), headers, timeout=CALL_SECONDS, retry=within(0))
+        transport.call("POST", "/agents", body, headers, timeout=CALL_SECONDS, retry=within(0))
     except APIError as error:
         # A worker key may not create agents, and an existing agent is left as it is.
         if error.status not in (403, 409):

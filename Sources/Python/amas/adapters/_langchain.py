@@ -15,6 +15,7 @@ from langgraph.types import Command
 
 from ..context import current
 from ._langchain_outputs import OUTPUT, ResponseRecorder, StoredModel, count_again, muted, usage_in
+from ._memory import describe_call
 from ._recordings import Recording
 from ._runs import Unit, digest, label, refuse
 from ._shared_state import unchanged
@@ -91,7 +92,7 @@ def run_tool(original: Original, tool: Any, tool_input: object, *args: object, *
     def execute() -> object:
         with _recording_tool() as outcome:
             outcome["result"] = original(tool, tool_input, *args, **kwargs)
-        return outcome
+        return outcome | _describe(tool, tool_input, outcome)
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
     return _tool_result(unit, unit.run())
@@ -101,7 +102,7 @@ async def run_tool_async(original: Original, tool: Any, tool_input: object, *arg
     async def execute() -> object:
         with _recording_tool() as outcome:
             outcome["result"] = await original(tool, tool_input, *args, **kwargs)
-        return outcome
+        return outcome | _describe(tool, tool_input, outcome)
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
     return _tool_result(unit, await unit.run_async())
@@ -118,6 +119,20 @@ def _recording_tool() -> Iterator[dict[str, Any]]:
     finally:
         # After an error, the node stores these items.
         recording.items.clear()
+
+
+def _describe(tool: Any, arguments: object, outcome: dict[str, Any]) -> dict[str, object]:
+    """Leaves out what is not for the model: injected arguments, artifacts and updates of the state."""
+    if not current()._turn:
+        return {}
+    if isinstance(arguments, dict):
+        declared = tool.args
+        arguments = {name: value for name, value in arguments.items() if name in declared}
+    result = outcome.get("result", outcome.get("command"))
+    if isinstance(result, Command):
+        messages = result.update.get("messages") if isinstance(result.update, dict) else None
+        result = messages[-1] if messages and isinstance(messages, list) else ""
+    return describe_call(tool.name, arguments, getattr(result, "content", result))
 
 
 def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:

@@ -19,7 +19,8 @@ from .._replay.identity import Identity
 from ..context import current
 from ._langchain import Original
 from ._langgraph_changes import GraphShape
-from ._langgraph_threads import claim_thread
+from ._langgraph_memory import ConversationBacked
+from ._langgraph_threads import begin_conversation_run, claim_thread
 from ._runs import Run, digest, finished_checkpoint, label, restore, wrap
 
 RUN_KEY: str = "__amas_run"
@@ -39,7 +40,9 @@ class GraphRun(Run):
         self.breakpoints: dict[str, Any] = {"before": loop.interrupt_before, "after": loop.interrupt_after}
         # The insides of the running nodes, by their paths. A `@task` belongs to the node that calls it.
         self.open_nodes: dict[object, Run] = {}
-        if loop.checkpointer and not loop.is_nested:
+        if isinstance(loop.checkpointer, ConversationBacked):
+            begin_conversation_run(loop)
+        elif loop.checkpointer and not loop.is_nested:
             claim_thread(loop.checkpointer, str(loop.config[CONF]["thread_id"]))
         loop.interrupt_before = ()
         loop.interrupt_after = ()
@@ -126,6 +129,9 @@ def _enter(original: Original, loop: Any) -> Any:
 
 
 async def _enter_async(original: Original, loop: Any) -> Any:
+    if isinstance(loop.checkpointer, ConversationBacked) and not loop.is_nested:
+        # Otherwise the saver would download the history on the event loop.
+        await current().history.alast(len(current().history))
     await GraphRun(loop).begin_async("graph", loop.input)
     return await original(loop)
 

@@ -8,12 +8,16 @@ from collections.abc import Callable
 from typing import Any
 
 from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.pregel import Pregel
 
+from .._conversations.state import check_writable
 from .._replay.current import Inside, current_branch
 from .._transport.lease import Lease
 from ..context import Context, current
+from ._langgraph_memory import ConversationBacked, TurnSaver, turn_saver
 from ._runs import digest, is_dry_replay, refuse, wrap
 
+CONVERSATION_THREAD: str = "a thread of a ConversationSaver"
 # The async methods call these.
 METHODS: tuple[str, ...] = ("get_tuple", "get_transcript", "get_delta_channel_history", "list", "put", "put_writes")
 # For each thread of a saver: the task, the step and the lease that have written it.
@@ -26,6 +30,24 @@ def watch_savers() -> None:
     for name in filter(functools.partial(hasattr, InMemorySaver), METHODS):
         wrap(InMemorySaver, name, _redirect)
     wrap(InMemorySaver, "delete_thread", _delete_thread)
+    wrap(Pregel, "bulk_update_state", _update_state, "config")
+    wrap(Pregel, "abulk_update_state", _update_state, "config")
+
+
+def begin_conversation_run(loop: Any) -> None:
+    if not loop.is_nested:
+        check_writable(current()._attempt, CONVERSATION_THREAD)
+        turn_saver(loop.checkpointer).begin_run(str(loop.config["configurable"]["thread_id"]), loop.specs)
+    elif not any(":" in part for part in loop.checkpoint_ns):
+        # Without a task's ID in its namespace, a subgraph continues its earlier runs, which a replay skips.
+        refuse("a subgraph with checkpointer=True is not durable; keep its memory in the state of the parent graph")
+
+
+def _update_state(original: Callable[..., Any], graph: Any, config: Any, *args: object, **kwargs: object) -> Any:
+    if isinstance(graph.checkpointer, ConversationBacked):
+        check_writable(current()._attempt, CONVERSATION_THREAD)
+        turn_saver(graph.checkpointer).note_graph(str(config["configurable"]["thread_id"]), graph.channels)
+    return original(graph, config, *args, **kwargs)
 
 
 def claim_thread(saver: Any, thread: str) -> None:
@@ -56,6 +78,8 @@ def _delete_again(saver: Any, thread: str) -> None:
 
 
 def _delete_thread(original: Callable[..., None], saver: Any, thread_id: str) -> None:
+    if isinstance(saver, ConversationBacked):
+        check_writable(current()._attempt, CONVERSATION_THREAD)
     original(_saver_to_use(saver), thread_id)
     branch = current_branch()
     thread = str(thread_id)
@@ -70,7 +94,9 @@ def _redirect(original: Callable[..., Any], saver: Any, /, *args: object, **kwar
 
 def _saver_to_use(saver: Any) -> Any:
     """A dry replay needs its threads for `get_state`, but must not change the agent's saver."""
-    if not is_dry_replay():
+    if isinstance(saver, ConversationBacked):
+        return turn_saver(saver)
+    if isinstance(saver, TurnSaver) or not is_dry_replay():
         return saver
     substitutes = _substitutes.setdefault(current(), {})
     if saver not in substitutes:

@@ -61,13 +61,14 @@ with importing(PACKAGE):
     )
     from ._langchain_outputs import OUTPUT, RESPONSES_KEY, count_again, has_output, stream_again, usage_in
     from ._langgraph_interrupts import answering
+    from ._langgraph_memory import ConversationBacked
     from ._langgraph_runs import RUN_KEY, GraphRun, title_of, watch_loops
     from ._langgraph_threads import watch_savers
     from ._recordings import Recording, items_before_failure, items_before_failure_async
     from ._runs import Run, Unit, diverge, refuse, wrap
     from ._shared_state import public_fields, unchanged
 
-__all__ = ["gateway_model", "install"]
+__all__ = ["ConversationSaver", "gateway_model", "install"]
 
 _on_interrupt: Callable[[Any], object] | None = None
 
@@ -78,6 +79,17 @@ def install(*, on_interrupt: Callable[[Any], object] | None = None) -> None:
     _on_interrupt = on_interrupt
     with requiring(PACKAGE):
         _wrap_framework()
+
+
+class ConversationSaver(ConversationBacked):
+    """A checkpointer that keeps its threads in the `ctx.history` of whichever turn runs the graph.
+
+    Creating one installs the adapter. Outside of a worker's agent it is an `InMemorySaver`.
+    """
+
+    def __init__(self, *, serde: Any = None) -> None:
+        super().__init__(serde=serde)
+        install(on_interrupt=_on_interrupt)
 
 
 def gateway_model(name: str = "auto", **options: Any) -> BaseChatModel:

@@ -29,12 +29,14 @@ with importing(PACKAGE):
     from agents.run_internal import run_loop, tool_execution
 
     from . import _gateway, _objects
+    from ._memory import describe_call
+    from ._openai_memory import ConversationSession
     from ._openai_sessions import DurableSession, watch_sessions
     from ._recordings import Recording, items_before_failure_async, recordings_of
     from ._runs import Run, Unit, digest, label, refuse, wrap
     from ._shared_state import tool_step
 
-__all__ = ["install"]
+__all__ = ["ConversationSession", "install"]
 
 Original = Callable[..., Any]
 # Those after the first run at the provider, as a part of the model's turn.
@@ -128,7 +130,7 @@ def _durable_options(agent: Any, given: object, options: dict[str, Any]) -> Iter
         config.model_provider = _GatewayProvider()
     run = _AgentRun(agent.name, given, options.get("context"))
     session = options.get("session")
-    if session is not None:
+    if session is not None and not isinstance(session, ConversationSession):
         session = DurableSession(session, run, run.begun)
     token = _running.set(run)
     try:
@@ -256,15 +258,16 @@ async def _invoke_tool(
 ) -> Any:
     async def invoke() -> Any:
         result = await original(function_tool=function_tool, context=context, arguments=arguments, **options)
+        call = describe_call(function_tool.name, arguments, result.output)
         try:
             if _objects.TAG in json.dumps(_objects.dump(result.output)):
                 # The text of an object changes when its class gains a field, and may be the input of the next run.
-                return {"result": result, "text": str(result.output)}
+                return {"result": result, "text": str(result.output), **call}
         except TypeError:
             if function_tool.output_json_schema is None:
                 # This is all that the model gets of such an object.
                 result = dataclasses.replace(result, output=str(result.output))
-        return {"result": result}
+        return {"result": result, **call}
 
     run = _running.get()
     title = run.tool_title(function_tool.name, context.tool_call_id, arguments)

@@ -16,7 +16,15 @@ from ._versions import importing, requiring
 PACKAGE: str = "pydantic-ai-slim"
 
 with importing(PACKAGE):
-    from pydantic_ai import DeferredToolRequests, DeferredToolResults, RunContext, TextPart, ToolDenied, UserPromptPart
+    from pydantic_ai import (
+        Agent,
+        DeferredToolRequests,
+        DeferredToolResults,
+        RunContext,
+        TextPart,
+        ToolDenied,
+        UserPromptPart,
+    )
     from pydantic_ai.durable_exec import (
         JSON_CODEC,
         BaseDurabilityCapability,
@@ -36,6 +44,8 @@ with importing(PACKAGE):
     from pydantic_ai.toolsets import AbstractToolset
     from pydantic_ai.usage import RunUsage
 
+    from ._memory import check_limit
+    from ._pydantic_memory import describe_tool_call, remembering
     from ._recordings import record
     from ._runs import Run, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
     from ._shared_state import tool_step
@@ -62,7 +72,11 @@ def gateway_model(name: str = "auto") -> Model:
 
 
 class Durability(BaseDurabilityCapability[Any]):
-    """Stores model requests and tool calls as checkpoints. Outside of a worker's agent it does nothing."""
+    """Stores model requests and tool calls as checkpoints. Outside of a worker's agent it does nothing.
+
+    With `memory`, a run in a conversation's turn continues the messages in `ctx.history`, and adds its own.
+    It reads the newest `memory_limit` messages, or all.
+    """
 
     engine_spec = DurabilityEngineSpec(
         engine_name="AMAS",
@@ -74,6 +88,14 @@ class Durability(BaseDurabilityCapability[Any]):
         control_flow_error_types=(Interrupted,),
         _records_unit_failures=True,
     )
+
+    def __init__(self, *, memory: bool = False, memory_limit: int | None = None, **options: Any) -> None:
+        check_limit("memory_limit", memory_limit)
+        if memory_limit and not memory:
+            raise ValueError("memory_limit needs memory=True")
+        super().__init__(**options)
+        self.memory: bool = memory
+        self.memory_limit: int | None = memory_limit
 
     @property
     def in_durable_context(self) -> bool:
@@ -107,6 +129,8 @@ class Durability(BaseDurabilityCapability[Any]):
     async def wrap_run(self, ctx: RunContext[Any], *, handler: Any) -> Any:
         if not is_in_agent():
             return await handler()
+        if self.memory and not Durability.from_agent(ctx.agent):
+            refuse("Durability(memory=True) must be a capability of the agent, not of one run")
         run = Run()
         await run.begin_async(self.name, ctx.prompt, ctx.deps, _digest_of_history(ctx))
         outer = _running.get()
@@ -178,7 +202,8 @@ class _Backend(JournalCallableOperationBackend[Any]):
 
 async def _call_tool(run: Run, tool: str, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
     async def call() -> dict[str, object]:
-        return {"result": await body()}
+        result = await body()
+        return {"result": result, **describe_tool_call(tool, ctx, result)}
 
     title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
     return (await tool_step(run, tool, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
@@ -209,9 +234,19 @@ def _refuse_custom_toolset(toolset: AbstractToolset[Any]) -> None:
 @functools.cache
 def _wrap_framework() -> None:
     with requiring(PACKAGE):
+        wrap(Agent, "iter", _iterate, "user_prompt", "message_history")
         wrap(ToolManager, "_raw_execute", _execute_tool, "validated")
         wrap(RunUsage, "__setattr__", _record_counter)
         wrap(RunUsage, "incr", _record_details, "incr_usage")
+
+
+def _iterate(original: Callable[..., Any], agent: Any, user_prompt: object = None, **options: Any) -> Any:
+    """A run with a history of its own, or inside a checkpoint as a sub-agent is, does not use the memory."""
+    durability = Durability.from_agent(agent)
+    wants_memory = durability and durability.memory and options.get("message_history") is None
+    if wants_memory and not current()._attempt.branch().level.call:
+        return remembering(original, agent, user_prompt, options, durability.memory_limit)
+    return original(agent, user_prompt, **options)
 
 
 async def _execute_tool(original: Callable[..., Any], manager: Any, validated: Any, **options: object) -> Any:

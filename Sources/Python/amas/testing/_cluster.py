@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Mapping
 
 from .._values.encoding import encode
+from ._conversation import MemoryConversation
 from ._task import Json, MemoryTask
 
 
@@ -21,6 +22,9 @@ class MemoryCluster:
         self.now: float = time.time()
         self.definitions: dict[str, Json] = {}
         self.tasks: list[MemoryTask] = []
+        # By agent and key.
+        self.conversations: dict[tuple[str, str], MemoryConversation] = {}
+        self.conversation_of: dict[MemoryTask, MemoryConversation] = {}
         self.queue: deque[MemoryTask] = deque()
         self.leases: dict[str, MemoryTask] = {}
         self.sequence: itertools.count[int] = itertools.count(1)
@@ -33,6 +37,23 @@ class MemoryCluster:
             self.tasks.append(task)
             self.move(task, "queued")
             return task
+
+    def add_turn(self, agent: str, key: str, sender: str, message: object, fields: Json) -> MemoryTask:
+        turn = json.loads(encode({"sender": sender, "message": message}))
+        body = json.loads(encode({"parameters": {}, **fields}))
+        with self.changed:
+            conversation = self.conversations.setdefault((agent, key), MemoryConversation(key))
+            task = MemoryTask(agent, body, self.definitions[agent], status="held")
+            task.turn = {"key": key, "turn": len(conversation.turns) + 1}
+            conversation.turns[task] = turn
+            self.conversation_of[task] = conversation
+            self.tasks.append(task)
+            self._start_next_turn(conversation)
+            return task
+
+    def _start_next_turn(self, conversation: MemoryConversation) -> None:
+        if (task := conversation.current) and task.status == "held":
+            self.move(task, "queued")
 
     def send(self, task: MemoryTask, topic: str, value: object, user: str = "test") -> None:
         with self.changed:
@@ -134,6 +155,8 @@ class MemoryCluster:
         task.error = error
         task.finished_sequence = next(self.sequence)
         task.finished.set()
+        if task.turn:
+            self._start_next_turn(self.conversation_of[task])
         if task.parent:
             self.review(task.parent)
 

@@ -1,18 +1,21 @@
 """A worker and a cluster in memory, and the handle with which a test drives a task."""
 
+import copy
 import datetime
 import math
 import threading
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
-from ..client import Task, TaskFailed
+from ..client import IfBusy, Task, TaskFailed, check_conversation_key
 from ..context import Context
+from ..errors import APIError
 from ..worker import Worker
 from ._cluster import MemoryCluster
+from ._conversation import MemoryConversation
 from ._export import Export, read_step, restore
 from ._interruptions import InterruptingTransport
 from ._queue_tracking import track_queues
@@ -104,9 +107,18 @@ class Environment:
 
     def submit(self, task_type: str, parameters: Mapping[str, object] | None = None, **fields: object) -> "Run":
         self._start_for(task_type)
+        if self._cluster.definitions[task_type].get("conversation"):
+            raise ValueError(f"the agent {task_type} takes only messages; use conversation({task_type!r}, KEY)")
         task = self._cluster.submit(task_type, parameters, **fields)
         self._settle()
         return Run(self, task)
+
+    def conversation(self, agent: str, key: str) -> "Conversation":
+        check_conversation_key(key)
+        self._start_for(agent)
+        if not self._cluster.definitions[agent].get("conversation"):
+            raise ValueError(f"the agent {agent} has no conversations; register it with conversation=True")
+        return Conversation(self, agent, key)
 
     def replay(self, export: Export, *, step: str | None = None) -> "Run":
         """Runs a dry replay of a file from `amas task export`, or of the value of `Client.export`.
@@ -157,6 +169,8 @@ class Environment:
         for task in self._cluster.tasks:
             if task.request:
                 waits.add(f"{task.agent} waits for the approval {task.request['name']}")
+            elif task.status == "held":
+                waits.add(f"{task.agent} waits for an earlier turn")
             elif task.status == "replayed":
                 waits.add(f"{task.agent} has had its dry replay, and waits for resume()")
             elif not task.finished.is_set():
@@ -191,6 +205,55 @@ def _parked_names(attempt: Attempt) -> list[str]:
         return attempt.context._operations.waits.parking.names()
 
 
+class Conversation:
+    """One conversation of an `Environment`, with the methods of `amas.Conversation`."""
+
+    def __init__(self, environment: Environment, agent: str, key: str) -> None:
+        self.agent: str = agent
+        self.key: str = key
+        self._environment: Environment = environment
+        self._cluster: MemoryCluster = environment._cluster
+
+    def send(self, value: object, *, if_busy: IfBusy = "queue", user: str = "test", **fields: object) -> "Run":
+        """`user` becomes `ctx.sender`."""
+        if if_busy not in get_args(IfBusy):
+            raise ValueError(f"if_busy is {if_busy!r}; it must be one of {get_args(IfBusy)}")
+        with self._cluster.changed:
+            stored = self._stored()
+            for task in stored.turns if (key := fields.get("idempotency_key")) else ():
+                if task.fields.get("idempotency_key") == key:
+                    return Run(self._environment, task)
+            running = stored.current
+            if running and if_busy == "reject":
+                raise APIError(409, {"type": "conflict", "detail": "the conversation has an unfinished turn"})
+            task = self._cluster.add_turn(self.agent, self.key, user, value, fields)
+            if running and if_busy == "interrupt":
+                self._cluster.cancel(running)
+        self._environment._settle()
+        return Run(self._environment, task)
+
+    def ask(self, value: object, **options: Any) -> Any:
+        return self.send(value, **options).result()
+
+    def state(self) -> dict[str, Any]:
+        return copy.deepcopy(self._stored().state or {})
+
+    def history(self, last: int | None = None) -> list[Any]:
+        items = self._stored().history
+        return copy.deepcopy(items if last is None else items[max(0, len(items) - last) :])
+
+    def delete(self) -> None:
+        with self._cluster.changed:
+            for task in reversed(self._stored().turns):
+                if not task.finished_sequence:
+                    self._cluster.finish(task, "cancelled", "the conversation was deleted")
+            self._cluster.conversations.pop((self.agent, self.key), None)
+        self._environment._settle()
+
+    def _stored(self) -> MemoryConversation:
+        return self._cluster.conversations.get((self.agent, self.key)) or MemoryConversation(self.key)
+
+
 class Run:
     """One task of an `Environment`."""
 
@@ -205,7 +268,7 @@ class Run:
     @property
     def status(self) -> str:
         """`waiting`, `waiting_approval`, `replayed`, `completed`, `failed` or `cancelled`."""
-        return "waiting" if self._task.status in ("queued", "running") else self._task.status
+        return "waiting" if self._task.status in ("held", "queued", "running") else self._task.status
 
     @property
     def error(self) -> str | None:
@@ -264,6 +327,8 @@ class Run:
         """Continues a failed or replayed task from its checkpoints."""
         if self.status not in ("failed", "replayed"):
             raise self._wrong_state("be resumed")
+        if self._task.turn and list(self._cluster.conversation_of[self._task].turns)[-1] is not self._task:
+            raise AssertionError(f"{self.task_type} cannot be resumed: its conversation has a later turn")
         self._cluster.resume(self._task)
         self._environment._settle()
 

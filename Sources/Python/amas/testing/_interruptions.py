@@ -22,6 +22,7 @@ class InterruptingTransport(MemoryTransport):
         self._only_at_end: bool = only_at_end
         self._attempts: Callable[[], list[Attempt]] = attempts
         self._results: dict[MemoryTask, object] = {}
+        self._states: dict[MemoryTask, object] = {}
 
     def report_lost_step(self, task_id: str, problem: BaseException) -> None:
         """It takes the leases away itself."""
@@ -36,6 +37,9 @@ class InterruptingTransport(MemoryTransport):
             is_first = task not in self._results
             first = self._results.setdefault(task, request["result"])
             problem = self._skipped(task, "it returned", is_final=True)
+            state = request.get("conversation", {}).get("state", "unchanged")
+            if (first_state := self._states.setdefault(task, state)) != state:
+                problem = f"it left ctx.state as {_shown(state)}, but its earlier run as {_shown(first_state)}"
             if first != request["result"]:
                 problem = f"it returned {_shown(request['result'])}, but its earlier run {_shown(first)}"
             if is_first or problem:

@@ -28,7 +28,9 @@ class MemoryTask:
     parent: "MemoryTask | None" = None
     is_detached: bool = False
     id: str = field(default_factory=lambda: f"task_{uuid.uuid4().hex}")
-    # One of: queued, running, waiting, waiting_approval, replayed, completed, failed, cancelled.
+    # The key and the number of a turn, which is held until the earlier ones have finished.
+    turn: Json | None = None
+    # One of: held, queued, running, waiting, waiting_approval, replayed, completed, failed, cancelled.
     status: str = "queued"
     lease: str = ""
     claims: int = 0
@@ -124,6 +126,7 @@ class MemoryTask:
             "deadline": None,
             "traceparent": None,
             "deferred": False,
+            "conversation": self.turn,
             "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
             "dry_replay": self.is_dry,
             "features": ["divergence"],

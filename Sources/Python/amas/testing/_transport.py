@@ -35,6 +35,8 @@ class MemoryTransport(Transport):
             "/work/children": self._children,
             "/work/complete": self.complete,
             "/work/log": self._log,
+            "/work/conversation": self._conversation,
+            "/work/history": self._history,
         }
 
     def call(
@@ -71,6 +73,8 @@ class MemoryTransport(Transport):
         if "result" in request:
             task.data = request["result"]
             task.summary = request.get("summary")
+            if task.turn:
+                self.cluster.conversation_of[task].commit(request["conversation"])
             self.cluster.finish(task, "completed")
         elif "error" in request:
             self._fail(task, request["error"])
@@ -123,6 +127,12 @@ class MemoryTransport(Transport):
         """The completion may repeat the lines that are being sent."""
         last = task.lines[-1]["number"] if task.lines and task.lines[-1]["attempt"] == task.claims else 0
         task.lines += [line | {"attempt": task.claims} for line in request.get("lines", []) if line["number"] > last]
+
+    def _conversation(self, task: MemoryTask, request: Json) -> Json:
+        return self.cluster.conversation_of[task].start_of(task)
+
+    def _history(self, task: MemoryTask, request: Json) -> Json:
+        return self.cluster.conversation_of[task].page(request["start"], min(request["limit"], PAGE_ENTRIES))
 
     def _emit(self, write: Json) -> int | None:
         task = self.cluster.leases.get(write["lease"])
@@ -188,6 +198,8 @@ class MemoryTransport(Transport):
         agent = request["task"]["task_type"]
         if agent not in self.cluster.definitions:
             raise _refusal(f"the test has no agent {agent}; register one with Environment.add")
+        if self.cluster.definitions[agent].get("conversation"):
+            raise _refusal(f"the agent {agent} takes only the messages of conversations")
         if task.is_cancelling and not request["detached"]:
             raise _refusal("a cancelled task can start only detached children")
         child = self.cluster.submit(agent, **request["task"])

@@ -1,0 +1,1 @@
+"""What a turn reads and changes of its conversation."""

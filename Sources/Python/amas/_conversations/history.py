@@ -1,0 +1,137 @@
+"""`ctx.history`, which downloads only the items that a turn reads."""
+
+import asyncio
+import json
+from collections.abc import Iterable, Iterator, Sequence
+from concurrent.futures import Executor
+from typing import Any
+
+from .._checkpoints.attempt import Attempt
+from .._digests.fingerprint import Opaque
+from .._replay.current import Inside
+from .._transport.lease import DOWNLOAD_SECONDS
+from .._values.encoding import encode
+from ..client import HISTORY_PAGE_ITEMS
+from ..errors import Error, NonRetryableError
+from . import values
+from .state import check_writable
+
+SUBJECT: str = "ctx.history"
+ITEM: str = "an item of ctx.history"
+# A loop from the end usually stops early.
+REVERSED_PAGE_ITEMS: int = 50
+
+
+class History(Opaque, Sequence[Any]):
+    """A conversation's items, oldest first. An item is copied when it is added and when it is read."""
+
+    def __init__(self, attempt: Attempt, executor: Executor, length: int) -> None:
+        self._attempt: Attempt = attempt
+        self._executor: Executor = executor
+        # The items of earlier turns that still count, and those of them that have been downloaded.
+        self._stored_length: int = length
+        self._stored: dict[int, bytes] = {}
+        self._added: list[bytes] = []
+        self._is_replaced: bool = False
+
+    def __len__(self) -> int:
+        return self._stored_length + len(self._added)
+
+    def __repr__(self) -> str:
+        return f"<amas.History of {len(self)} items>"
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, list | History) and len(self) == len(other) and self[:] == other[:]
+
+    def __getitem__(self, index: int | slice) -> Any:
+        if isinstance(index, slice):
+            return self._read(range(len(self))[index])
+        if not -len(self) <= index < len(self):
+            raise IndexError(f"ctx.history has {len(self)} items, and none at index {index}")
+        return self._read([index % len(self)])[0]
+
+    def __iter__(self) -> Iterator[Any]:
+        for start in range(0, len(self), HISTORY_PAGE_ITEMS):
+            yield from self[start : start + HISTORY_PAGE_ITEMS]
+
+    def __reversed__(self) -> Iterator[Any]:
+        for end in range(len(self), 0, -REVERSED_PAGE_ITEMS):
+            yield from reversed(self[max(0, end - REVERSED_PAGE_ITEMS) : end])
+
+    def last(self, count: int) -> list[Any]:
+        """The newest items, oldest first."""
+        return self._read(self._tail(count))
+
+    async def alast(self, count: int) -> list[Any]:
+        """`last` without blocking the event loop."""
+        if missing := self._missing(self._tail(count)):
+            with Inside(None):
+                download = self._executor.submit(self._download, missing)
+            await asyncio.wrap_future(download)
+        return self.last(count)
+
+    def append(self, item: object) -> None:
+        self.extend([item])
+
+    def extend(self, items: Iterable[object]) -> None:
+        self._added.extend(self._encode(items))
+
+    def replace(self, items: Iterable[object]) -> None:
+        """Makes these items the whole history, for example a summary and the newest ones."""
+        self._added = self._encode(items)
+        self._stored_length = 0
+        self._is_replaced = True
+
+    def clear(self) -> None:
+        self.replace([])
+
+    def pop(self) -> Any:
+        """Removes the newest item. If an earlier turn has added it, this replaces the history with the others."""
+        check_writable(self._attempt, SUBJECT)
+        item = self[-1]
+        if self._added:
+            self._added.pop()
+        else:
+            self.replace(self[:-1])
+        return item
+
+    def _change(self) -> dict[str, object]:
+        change: dict[str, object] = {"append": [json.loads(item) for item in self._added]}
+        if self._is_replaced:
+            change["replace"] = True
+        return change
+
+    def _encode(self, items: Iterable[object]) -> list[bytes]:
+        check_writable(self._attempt, SUBJECT)
+        if isinstance(items, str | bytes | dict):
+            raise NonRetryableError(f"ctx.history needs a list of items here, not a {type(items).__name__}")
+        return [values.dump(item, ITEM) for item in items]
+
+    def _tail(self, count: int) -> range:
+        if count < 0:
+            raise ValueError(f"count is {count}; it must be at least 0")
+        return range(max(0, len(self) - count), len(self))
+
+    def _missing(self, indexes: Sequence[int]) -> list[int]:
+        return sorted(index for index in indexes if index < self._stored_length and index not in self._stored)
+
+    def _read(self, indexes: Sequence[int]) -> list[Any]:
+        self._download(self._missing(indexes))
+        length = self._stored_length
+        encoded = (self._stored[index] if index < length else self._added[index - length] for index in indexes)
+        return [values.load(item, ITEM) for item in encoded]
+
+    def _download(self, indexes: list[int]) -> None:
+        for index in indexes:
+            if index not in self._stored:
+                items = self._page(index, min(HISTORY_PAGE_ITEMS, indexes[-1] + 1 - index))
+                self._stored.update(enumerate(map(encode, items), index))
+
+    def _page(self, start: int, limit: int) -> list[object]:
+        fields: dict[str, object] = {"start": start, "limit": limit}
+        try:
+            page = self._attempt.lease.post("history", fields, "the request for the history", timeout=DOWNLOAD_SECONDS)
+        except (NonRetryableError, Error) as error:
+            # An agent that caught this would take a branch that its other attempts do not take.
+            self._attempt.suspend(error)
+        return list(page["items"])

@@ -1,0 +1,81 @@
+"""One attempt's view of its conversation, and the change that commits with its result."""
+
+import json
+import threading
+from concurrent.futures import Executor
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+from .._checkpoints.attempt import Attempt
+from .._replay.history import ATTACHMENT_PREFIX
+from .._transport.lease import DOWNLOAD_SECONDS
+from .._values.encoding import encode
+from ..errors import NonRetryableError
+from . import values
+from .history import History
+from .state import SUBJECT, StateGuard
+
+STATE_BYTES: int = 64 << 10
+CHANGE_BYTES: int = 768 << 10
+
+
+@dataclass(frozen=True)
+class UnfinishedTurn:
+    """A turn that failed or was cancelled. `checkpoints` has the JSON of the values that it stored, by name."""
+
+    task_id: str
+    status: str
+    sender: str
+    message: Any
+    checkpoints: dict[str, Any]
+
+
+class FrameworkMemory(Protocol):
+    """What an adapter keeps during a turn, and writes to the history at its end."""
+
+    def write_history(self) -> None: ...
+
+
+class Turn:
+    def __init__(self, attempt: Attempt, executor: Executor) -> None:
+        """Blocks for one call to the cluster."""
+        start = attempt.lease.post("conversation", {}, "the request for the conversation", timeout=DOWNLOAD_SECONDS)
+        self._first_state: bytes = encode(start["state"] or {})
+        self.key: str = start["key"]
+        self.number: int = start["turn"]
+        self.sender: str = start["sender"]
+        self.message: Any = start["message"]
+        self.unfinished: list[UnfinishedTurn] = [_unfinished(turn) for turn in start["unfinished_turns"]]
+        self.history: History = History(attempt, executor, start["history_length"])
+        self.guard: StateGuard = StateGuard(attempt, values.load(self._first_state, SUBJECT))
+        # True once an adapter has added the unfinished turns to its framework's memory.
+        self.has_recovered: bool = False
+        self.memory: FrameworkMemory | None = None
+        self.memory_lock: threading.Lock = threading.Lock()
+        attempt.around_function = self.guard.watching
+
+    def change(self) -> dict[str, object]:
+        """The field `conversation` of the completion."""
+        if self.memory:
+            self.memory.write_history()
+        change = self.history._change()
+        state = values.dump(self.guard.state, SUBJECT)
+        _check_size(state, STATE_BYTES, SUBJECT, "Keep what grows in ctx.history.")
+        if state != self._first_state:
+            change["state"] = json.loads(state)
+        remedy = "Store large data elsewhere and keep a reference."
+        _check_size(encode(change), CHANGE_BYTES, "the turn's change to ctx.state and ctx.history", remedy)
+        return change
+
+
+def _unfinished(turn: dict[str, Any]) -> UnfinishedTurn:
+    entries = (entry for entry in turn["checkpoints"] if not entry["name"].startswith(ATTACHMENT_PREFIX))
+    checkpoints = {entry["name"]: entry.get("value") for entry in entries}
+    return UnfinishedTurn(turn["task_id"], turn["status"], turn["sender"], turn["message"], checkpoints)
+
+
+def _check_size(encoded: bytes, limit: int, subject: str, remedy: str) -> None:
+    if len(encoded) > limit:
+        raise NonRetryableError(
+            f"{subject} is too large: {len(encoded)} bytes of JSON; the limit is {limit >> 10} KiB. {remedy}"
+        )

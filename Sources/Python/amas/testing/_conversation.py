@@ -1,0 +1,46 @@
+"""What the cluster in memory knows about one conversation."""
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._task import Json, MemoryTask
+
+
+@dataclass(eq=False)
+class MemoryConversation:
+    key: str
+    state: Json | None = None
+    history: list[Any] = field(default_factory=list)
+    # The sender and the message of each turn, in the order of acceptance.
+    turns: dict[MemoryTask, Json] = field(default_factory=dict)
+
+    @property
+    def current(self) -> MemoryTask | None:
+        return next((task for task in self.turns if not task.finished_sequence), None)
+
+    def start_of(self, task: MemoryTask) -> Json:
+        """The response of POST /work/conversation."""
+        unfinished: list[Json] = []
+        for earlier in list(self.turns)[: list(self.turns).index(task)]:
+            unfinished = [] if earlier.status == "completed" else [*unfinished, self._describe(earlier)]
+        return {
+            **(task.turn or {}),
+            **self.turns[task],
+            "state": self.state,
+            "history_length": len(self.history),
+            "unfinished_turns": unfinished,
+        }
+
+    def page(self, start: int, limit: int) -> Json:
+        return {"items": self.history[start : start + limit], "start": start, "length": len(self.history)}
+
+    def commit(self, change: Json) -> None:
+        self.state = change.get("state", self.state)
+        if change.get("replace"):
+            self.history = []
+        self.history += change["append"]
+
+    def _describe(self, task: MemoryTask) -> Json:
+        entries = sorted(task.checkpoints.values(), key=lambda entry: entry["sequence"])
+        checkpoints = [{"name": entry["name"], "value": entry["value"]} for entry in entries if "value" in entry]
+        return {"task_id": task.id, "status": task.status, **self.turns[task], "checkpoints": checkpoints}
