@@ -7,17 +7,17 @@ import threading
 
 import amas
 import pytest
-from harness import unique
-from support import TIMEOUT, await_agent
+from harness import eventually, unique
+from support import TIMEOUT, await_agent, awaited_approval
 
 
 @pytest.fixture
 def serve_chat(cluster):
     with contextlib.ExitStack() as stack:
 
-        def start(function):
-            name = unique("chat_")
-            worker = amas.Worker(name, url=cluster.url, token=cluster.key, grace_seconds=0)
+        def start(function, name=None, version=None):
+            name = name or unique("chat_")
+            worker = amas.Worker(name, version=version, url=cluster.url, token=cluster.key, grace_seconds=0)
             worker.agent(name, conversation=True)(function)
             threading.Thread(target=worker.run, daemon=True).start()
             stack.callback(worker.stop)
@@ -98,3 +98,21 @@ def test_the_next_turn_learns_of_failed_and_interrupted_ones(client, serve_chat)
         ["cancelled", "wait", [["outer/inner", "WAIT"], ["outer", "WAIT"]]],
     ]
     assert (chat.ask("b", timeout=TIMEOUT), chat.history()) == ([], ["A", "B"])
+
+
+def test_a_waiting_turn_moves_to_another_version(cluster, client, serve_chat):
+    def agent(ctx):
+        ctx.history.append(ctx.step("earlier", len, ctx.history.last(5)))
+        if ctx.message == "wait":
+            ctx.request_approval("go")
+        ctx.state["versions"] = [*ctx.state.get("versions", []), ctx.version]
+
+    chat = client.conversation(serve_chat(agent, version="1"), "key")
+    chat.ask("first", timeout=TIMEOUT)
+    task = chat.send("wait")
+    awaited_approval(cluster, task.id)
+    serve_chat(agent, chat.agent, version="2")
+    eventually(lambda: client.move(task.id, "2"), "the move", ignoring=(amas.APIError,))
+    client.approve(task.id)
+    client.wait(task.id, timeout=TIMEOUT)
+    assert (chat.state(), chat.history()) == ({"versions": ["1", "2"]}, [0, 1])

@@ -95,7 +95,7 @@ class History(Opaque, Sequence[Any]):
             self.replace(self[:-1])
         return item
 
-    def _change(self) -> dict[str, object]:
+    def _change(self) -> dict[str, Any]:
         change: dict[str, object] = {"append": [json.loads(item) for item in self._added]}
         if self._is_replaced:
             change["replace"] = True

@@ -17,6 +17,7 @@ from .state import SUBJECT, StateGuard
 
 STATE_BYTES: int = 64 << 10
 CHANGE_BYTES: int = 768 << 10
+CHANGE_ITEMS: int = 4_096
 
 
 @dataclass(frozen=True)
@@ -28,6 +29,8 @@ class UnfinishedTurn:
     sender: str
     message: Any
     checkpoints: dict[str, Any]
+    # How many further values were too large or too many for the cluster to keep.
+    omitted_checkpoints: int
 
 
 class FrameworkMemory(Protocol):
@@ -59,6 +62,8 @@ class Turn:
         if self.memory:
             self.memory.write_history()
         change = self.history._change()
+        if (count := len(change["append"])) > CHANGE_ITEMS:
+            raise NonRetryableError(f"the turn writes {count} items to ctx.history; the limit is {CHANGE_ITEMS}")
         state = values.dump(self.guard.state, SUBJECT)
         _check_size(state, STATE_BYTES, SUBJECT, "Keep what grows in ctx.history.")
         if state != self._first_state:
@@ -70,8 +75,10 @@ class Turn:
 
 def _unfinished(turn: dict[str, Any]) -> UnfinishedTurn:
     entries = (entry for entry in turn["checkpoints"] if not entry["name"].startswith(ATTACHMENT_PREFIX))
-    checkpoints = {entry["name"]: entry.get("value") for entry in entries}
-    return UnfinishedTurn(turn["task_id"], turn["status"], turn["sender"], turn["message"], checkpoints)
+    checkpoints = {entry["name"]: entry["value"] for entry in entries}
+    return UnfinishedTurn(
+        turn["task_id"], turn["status"], turn["sender"], turn["message"], checkpoints, turn["omitted_checkpoints"]
+    )
 
 
 def _check_size(encoded: bytes, limit: int, subject: str, remedy: str) -> None:

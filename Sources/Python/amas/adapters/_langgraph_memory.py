@@ -13,6 +13,7 @@ from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.pregel._checkpoint import TranscriptChannel, channels_from_checkpoint, empty_checkpoint
 
 from .._conversations.history import History
+from .._conversations.turn import CHANGE_ITEMS
 from .._values.encoding import encode
 from ..context import current
 from ..errors import NonRetryableError
@@ -67,7 +68,8 @@ class TurnSaver(InMemorySaver):
     def _compact(self, threads: Threads) -> None:
         items = list(self._history)
         compacted = [item for item in items if not _channel_changes.is_change(item)] + _changes({}, threads)
-        if len(encode(compacted)) <= min(COMPACTED_BYTES, len(encode(items)) // 2):
+        room = min(COMPACTED_BYTES, len(encode(items)) // 2)
+        if len(compacted) <= CHANGE_ITEMS and len(encode(compacted)) <= room:
             self._history.replace(compacted)
 
     def _reset(self, thread: str, values: Json) -> None:

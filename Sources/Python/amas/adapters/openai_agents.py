@@ -258,7 +258,8 @@ async def _invoke_tool(
 ) -> Any:
     async def invoke() -> Any:
         result = await original(function_tool=function_tool, context=context, arguments=arguments, **options)
-        call = describe_call(function_tool.name, arguments, result.output)
+        # The model gets the text of an object, which may hide some of its fields.
+        call = describe_call(function_tool.name, arguments, str(result.output)) if current()._turn else {}
         try:
             if _objects.TAG in json.dumps(_objects.dump(result.output)):
                 # The text of an object changes when its class gains a field, and may be the input of the next run.

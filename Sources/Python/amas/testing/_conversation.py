@@ -5,6 +5,8 @@ from typing import Any
 
 from ._task import Json, MemoryTask
 
+UNFINISHED_TURNS: int = 16
+
 
 @dataclass(eq=False)
 class MemoryConversation:
@@ -21,7 +23,7 @@ class MemoryConversation:
     def start_of(self, task: MemoryTask) -> Json:
         """The response of POST /work/conversation."""
         unfinished: list[Json] = []
-        for earlier in list(self.turns)[: list(self.turns).index(task)]:
+        for earlier in list(self.turns)[: list(self.turns).index(task)][-UNFINISHED_TURNS:]:
             unfinished = [] if earlier.status == "completed" else [*unfinished, self._describe(earlier)]
         return {
             **(task.turn or {}),
@@ -43,4 +45,10 @@ class MemoryConversation:
     def _describe(self, task: MemoryTask) -> Json:
         entries = sorted(task.checkpoints.values(), key=lambda entry: entry["sequence"])
         checkpoints = [{"name": entry["name"], "value": entry["value"]} for entry in entries if "value" in entry]
-        return {"task_id": task.id, "status": task.status, **self.turns[task], "checkpoints": checkpoints}
+        return {
+            "task_id": task.id,
+            "status": task.status,
+            **self.turns[task],
+            "checkpoints": checkpoints,
+            "omitted_checkpoints": 0,
+        }
