@@ -14,7 +14,7 @@ KEY = "shop/42 <b>ü?"
 
 def reply(ctx):
     if ctx.message == "fail":
-        raise amas.Fail("the order is unknown")
+        raise amas.NonRetryableError("the order is unknown")
     ctx.history.append(ctx.message)
     ctx.state["turns"] = ctx.state.get("turns", 0) + 1
     text = f"{ctx.state['turns']}: {ctx.message}"
