@@ -58,6 +58,7 @@ class World:
             **{parameter: [name] for parameter in ("agent_id", "queue", "integration_id", "rule_id", "server_name")},
             "task_id": self.tasks,
             "schedule_id": [MARKER],
+            "key": [MARKER],
             "secret_name": [MARKER],
             "name": [owner.name],
             "team": [owner.team],

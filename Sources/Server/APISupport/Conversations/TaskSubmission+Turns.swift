@@ -1,5 +1,6 @@
 package import APICore
 import Access
+import AgentRuntime
 package import ClusterState
 import JSON
 import Orchestration
@@ -30,11 +31,11 @@ extension TaskSubmission {
 
     /// The checked task and message of a request's body.
     func turnSubmission(_ call: Call, to name: ConversationName) async throws(Problem) -> SubmitTask {
+        let agent = try await conversationAgent(name.agent, call)
         let known = ["value", "if_busy"] + Self.turnFields
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
         var request = try turnRequest(body, call)
         request.name = name
-        let agent = try await conversationAgent(name.agent, call)
         try await require(.executeTasks, for: "a message continues a conversation", call)
         if request.ifBusyCode == .interrupt { try await require(.cancelTasks, for: "if_busy is interrupt", call) }
         var task = call
@@ -81,9 +82,13 @@ extension TaskSubmission {
         // Another node may have defined the agent a moment ago.
         if state.agent(tenant: call.tenant, id: id)?.record.spec.isConversation != true { state = try await newest() }
         try state.require(version: ClusterState.conversationsSince, for: "a conversation")
-        guard let agent = state.agent(tenant: call.tenant, id: id)?.record, agent.isUsable(in: call.caller.scope),
-            agent.spec.isConversation
-        else { throw .invalid("agent", "must be a worker's agent that is defined with conversation: true") }
+        let agent = state.agent(tenant: call.tenant, id: id)?.record
+        guard agent?.isUsable(in: call.caller.scope) == true || catalog.agent(AgentID(rawValue: id)) != nil else {
+            throw Problem(.notFound, "agent not found; start its worker, which defines it")
+        }
+        guard let agent, agent.spec.isConversation else {
+            throw .invalid("agent", "must be a worker's agent that is defined with conversation: true")
+        }
         return agent.spec
     }
 
