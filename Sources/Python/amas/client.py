@@ -205,14 +205,23 @@ class Client:
         step: str | None = None,
         version: str | None = None,
         budget_usd: float | None = None,
+        drop_messages: Iterable[str] = (),
     ) -> Task:
         """Continues a failed task or a dead letter from its checkpoints, with the same idempotency keys.
 
         `from_checkpoint` discards that checkpoint and the later ones. In a plan, `step` says whose it is.
         With `version`, it continues on the workers of that version. `budget_usd` is its new total budget.
+        `drop_messages` removes the messages with these journal IDs, and discards what followed a received one.
         """
+        dropped = [drop_messages] if isinstance(drop_messages, str) else list(drop_messages)
         return self._control(
-            task_id, "resume", step=step, version=version, budget_usd=budget_usd, **{"from": from_checkpoint}
+            task_id,
+            "resume",
+            step=step,
+            version=version,
+            budget_usd=budget_usd,
+            drop_messages=dropped or None,
+            **{"from": from_checkpoint},
         )
 
     def move(
@@ -341,7 +350,7 @@ class Client:
         # The node may not be the one that accepted the task.
         return self._call("GET", f"{_path(task_id)}?consistency=strong", b"", {}, wait)
 
-    def _control(self, task_id: str, action: str, **fields: str | float | None) -> Task:
+    def _control(self, task_id: str, action: str, **fields: object) -> Task:
         body = encode({name: value for name, value in fields.items() if value is not None})
         return self._call("POST", f"{_path(task_id)}/{action}", body, {"Idempotency-Key": uuid.uuid4().hex}, 0)
 

@@ -277,6 +277,28 @@ class Context(Opaque):
         granted = approvals.request(self._attempt, self._steps.store, name, subject, details or {}, terms, _caller(1))
         return Approval(granted["approved_by"], granted["reason"])
 
+    def approval(
+        self,
+        name: str,
+        subject: str | None = None,
+        details: Mapping[str, object] | None = None,
+        *,
+        timeout: When | None = None,
+    ) -> Approval:
+        """Waits for a user's decision while the other branches go on. A rejection or the timeout raises `Rejected`."""
+        return self._operations.run(operations.approval(name, subject, details, timeout, Approval), _caller(1))
+
+    def aapproval(
+        self,
+        name: str,
+        subject: str | None = None,
+        details: Mapping[str, object] | None = None,
+        *,
+        timeout: When | None = None,
+    ) -> Coroutine[Any, Any, Approval]:
+        """If it is cancelled, the request is withdrawn."""
+        return self._operations.run_async(operations.approval(name, subject, details, timeout, Approval), _caller(1))
+
     def delay(self, when: When, /) -> None:
         """Waits durably and without a slot: for seconds or a `timedelta`, or until a `datetime` with a time zone."""
         self._operations.run(operations.delay(when), _caller(1))
@@ -326,6 +348,13 @@ class Context(Opaque):
         **fields: object,
     ) -> Coroutine[Any, Any, str]:
         return self._operations.run_async(operations.spawn(task_type, parameters, detached, fields), _caller(1))
+
+    def cancel(self, child: str) -> None:
+        """Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does."""
+        self._operations.run(operations.cancel(child), _caller(1))
+
+    def acancel(self, child: str) -> Coroutine[Any, Any, None]:
+        return self._operations.run_async(operations.cancel(child), _caller(1))
 
     def join(self, children: Iterable[str]) -> list[Task]:
         """Waits until all the children have finished, and returns them in this order, whatever their status."""

@@ -34,6 +34,7 @@ class MemoryCluster:
         body = json.loads(encode({"parameters": dict(parameters or {}), **fields}))
         with self.changed:
             task = MemoryTask(agent, body, self.definitions.get(agent, {}))
+            task.start_deadline(self.now)
             self.tasks.append(task)
             self.move(task, "queued")
             return task
@@ -46,6 +47,7 @@ class MemoryCluster:
             task = MemoryTask(agent, body, self.definitions[agent], status="held")
             task.turn = {"key": key, "turn": len(conversation.turns) + 1}
             conversation.turns[task] = turn
+            task.start_deadline(self.now)
             self.conversation_of[task] = conversation
             self.tasks.append(task)
             self._start_next_turn(conversation)
@@ -112,6 +114,7 @@ class MemoryCluster:
             task.has_diverged = False
             task.failures = 0
             task.finished_sequence = 0
+            task.start_deadline(self.now)
             task.finished.clear()
             self.move(task, "queued")
 
@@ -140,6 +143,8 @@ class MemoryCluster:
             return
         if task.grace_deadline <= self.now:
             self.finish(task, "cancelled", "the task was cancelled")
+        elif task.cancel_deadline <= self.now and not task.is_cancelling:
+            self.cancel(task)
         elif task.request and task.is_cancelling:
             self.move(task, "queued")
         elif task.request_deadline <= self.now:

@@ -5,7 +5,7 @@ import datetime
 import math
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal, get_args
 
@@ -18,6 +18,7 @@ from ._cluster import MemoryCluster
 from ._conversation import MemoryConversation
 from ._export import Export, read_step, restore
 from ._interruptions import InterruptingTransport
+from ._messages import drop, messages_of
 from ._queue_tracking import track_queues
 from ._relay_detector import RelayDetector
 from ._task import MemoryTask
@@ -268,6 +269,8 @@ class Run:
     @property
     def status(self) -> str:
         """`waiting`, `waiting_approval`, `replayed`, `completed`, `failed` or `cancelled`."""
+        if self._task.status in ("waiting", "running") and self.approvals:
+            return "waiting_approval"
         return "waiting" if self._task.status in ("held", "queued", "running") else self._task.status
 
     @property
@@ -303,9 +306,22 @@ class Run:
 
     @property
     def approval(self) -> ApprovalRequest | None:
-        """The request that awaits a decision."""
-        request = self._task.request
-        return ApprovalRequest(request["name"], request["subject"], request["details"]) if request else None
+        """The first request that awaits a decision."""
+        return next(iter(self.approvals), None)
+
+    @property
+    def approvals(self) -> list[ApprovalRequest]:
+        """All requests that await a decision."""
+        with self._cluster.changed:
+            waits = self._task.open_approval_waits(self._cluster.now)
+            requests = [*(wait.approval for wait in waits), self._task.request]
+            return [ApprovalRequest(each["name"], each["subject"], each["details"]) for each in requests if each]
+
+    @property
+    def messages(self) -> list[tuple[str, Any]]:
+        """The topic and the value of each received message, and then of each unread one."""
+        with self._cluster.changed:
+            return [(message["topic"], message["value"]) for message in messages_of(self._task)]
 
     def send(self, topic: str, value: object, *, user: str = "test") -> None:
         if self._task.finished.is_set():
@@ -313,22 +329,24 @@ class Run:
         self._cluster.send(self._task, topic, value, user)
         self._environment._settle()
 
-    def approve(self, *, reason: str = "", user: str = "test") -> None:
-        self._decide(self._cluster.approve, user, reason)
+    def approve(self, request: ApprovalRequest | str | None = None, *, reason: str = "", user: str = "test") -> None:
+        self._decide(request, user, reason, is_approved=True)
 
-    def reject(self, *, reason: str = "", user: str = "test") -> None:
-        self._decide(self._cluster.reject, user, reason)
+    def reject(self, request: ApprovalRequest | str | None = None, *, reason: str = "", user: str = "test") -> None:
+        self._decide(request, user, reason, is_approved=False)
 
     def cancel(self) -> None:
         self._cluster.cancel(self._task)
         self._environment._settle()
 
-    def resume(self) -> None:
-        """Continues a failed or replayed task from its checkpoints."""
+    def resume(self, *, drop_messages: Iterable[int] = ()) -> None:
+        """Continues a failed or replayed task from its checkpoints, without these positions of `messages`."""
         if self.status not in ("failed", "replayed"):
             raise self._wrong_state("be resumed")
         if self._task.turn and list(self._cluster.conversation_of[self._task].turns)[-1] is not self._task:
             raise AssertionError(f"{self.task_type} cannot be resumed: its conversation has a later turn")
+        with self._cluster.changed:
+            drop(self._task, drop_messages)
         self._cluster.resume(self._task)
         self._environment._settle()
 
@@ -340,11 +358,23 @@ class Run:
             raise TaskFailed(Task(self._task.document())) from cause
         return self._task.data
 
-    def _decide(self, decide: Callable[[MemoryTask, str, str], None], user: str, reason: str) -> None:
+    def _decide(self, request: ApprovalRequest | str | None, user: str, reason: str, is_approved: bool) -> None:
         with self._cluster.changed:
-            if not self._task.request:
+            requests = self.approvals
+            if not requests:
                 raise self._wrong_state("be approved or rejected")
-            decide(self._task, user, reason)
+            named = [each for each in requests if request in (None, each, each.name)]
+            if not named or any(each != named[0] for each in named):
+                raise AssertionError(f"{request!r} must select one of the open requests: {requests}")
+            waits = self._task.open_approval_waits(self._cluster.now)
+            position = requests.index(named[0])
+            if position < len(waits):
+                waits[position].decide(is_approved, user, reason)
+                self._cluster.review(self._task)
+            elif is_approved:
+                self._cluster.approve(self._task, user, reason)
+            else:
+                self._cluster.reject(self._task, user, reason)
         self._environment._settle()
 
     def _wrong_state(self, action: str) -> AssertionError:

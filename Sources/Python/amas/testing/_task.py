@@ -17,6 +17,11 @@ class PendingWait:
     children: list["MemoryTask"]
     needs_all: bool
     deadline: float
+    approval: Json | None = None
+    decision: Json | None = None
+
+    def decide(self, is_approved: bool, user: str, reason: str) -> None:
+        self.decision = {"kind": "approval", "approved": is_approved, "decided_by": user, "reason": reason}
 
 
 @dataclass(eq=False)
@@ -51,6 +56,7 @@ class MemoryTask:
     approvals: dict[str, Json] = field(default_factory=dict)
     rejections: dict[str, Json] = field(default_factory=dict)
     grace_deadline: float = math.inf
+    cancel_deadline: float = math.inf
     data: Any = None
     summary: str | None = None
     error: str | None = None
@@ -76,11 +82,23 @@ class MemoryTask:
         return self.grace_deadline < math.inf
 
     def deadlines(self) -> list[float]:
-        return [self.request_deadline, self.grace_deadline, *(wait.deadline for wait in self.waits.values())]
+        own = [self.request_deadline, self.grace_deadline, self.cancel_deadline]
+        return own + [wait.deadline for wait in self.waits.values()]
+
+    def start_deadline(self, now: float) -> None:
+        if self.fields.get("on_deadline") == "cancel":
+            self.cancel_deadline = now + self.fields["deadline_seconds"]
+
+    def open_approval_waits(self, now: float) -> list[PendingWait]:
+        if self.finished_sequence:
+            return []
+        return [wait for wait in self.waits.values() if wait.approval and not self.outcome_of(wait, now)]
 
     def outcome_of(self, wait: PendingWait, now: float) -> Json | None:
         if self.is_cancelling:
             return {"kind": "cancelled"}
+        if wait.decision:
+            return wait.decision
         for message in self.mailbox:
             if message["topic"] in wait.topics:
                 return message

@@ -142,6 +142,10 @@ class MemoryTransport(Transport):
         known = task.checkpoints.get(request["name"])
         is_free = not known or ("pending" in known and "pending" not in request)
         if is_free:
+            if (child := request.get("cancel_child")) is not None:
+                if child not in task.children:
+                    raise _refusal(f"{child} is not a child of this task")
+                self.cluster.cancel(task.children[child])
             self.store(task, request, {key: request[key] for key in ("value", "error", "pending") if key in request})
         return {"stored": is_free, "cancelling": task.is_cancelling}
 
@@ -192,7 +196,12 @@ class MemoryTransport(Transport):
         if unknown := set(ids) - task.children.keys():
             raise _refusal(f"{min(unknown)} is not a child of this task")
         children = [task.children[task_id] for task_id in ids]
-        return PendingWait(request.get("topics", []), children, not request.get("any"), deadline)
+        wait = PendingWait(
+            request.get("topics", []), children, not request.get("any"), deadline, request.get("approval")
+        )
+        if wait.approval and self.cluster.approves_all:
+            wait.decide(True, "test", wait.approval["subject"])
+        return wait
 
     def _spawn(self, task: MemoryTask, request: Json) -> Json:
         agent = request["task"]["task_type"]
