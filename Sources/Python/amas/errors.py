@@ -48,7 +48,7 @@ class RetryLater(Exception):
 
 
 class Rejected(NonRetryableError):
-    """A request with `catch_rejection=True` was rejected or has timed out. Uncaught, it fails the step."""
+    """An approval request was rejected or has timed out. Uncaught, it fails the step."""
 
     def __init__(self, request: str, rejected_by: str | None, reason: str, timed_out: bool) -> None:
         super().__init__(request, rejected_by, reason, timed_out)

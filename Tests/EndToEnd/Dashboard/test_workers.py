@@ -133,3 +133,27 @@ def test_a_queue_shows_its_longest_wait_and_the_steps_that_no_worker_can_take(pa
     for task in tasks:
         cluster.api("POST", f"/tasks/{task}/cancel")
     expect(warning).to_have_count(0)
+
+
+def test_one_of_two_requests_is_approved_and_a_message_is_dropped(page, cluster):
+    cluster.api("POST", "/agents", {"agent_id": "returns", "name": "Returns", "queue": "returns"})
+    task = cluster.submit("Two returns", task_type="returns", parameters={})
+    worker = Worker(cluster, "returns", "returns-1")
+    job = worker.claim(protocol=2)
+    for name in "shoes", "hat":
+        worker.call("wait", {"lease": job["lease"], "name": name, "approval": {"name": name}})
+    log_in(page, "/ui/inbox", "manager")
+    cards = page.get_by_role("article", name="Two returns")
+    expect(cards).to_have_count(2)
+    cards.last.get_by_role("button", name="Approve").click()
+    expect(cards).to_have_count(1)
+    expect(cards).to_contain_text("shoes")
+
+    cluster.api("POST", f"/tasks/{task}/messages", {"topic": "parcel", "value": "garbled"})
+    worker.complete(job, error={"message": "cannot read it", "retry": False})
+    page.goto(f"/ui/tasks/{task}")
+    page.get_by_text("parcel from").click()
+    page.get_by_role("button", name="Drop and resume").click()
+    page.get_by_role("dialog").get_by_role("button", name="Drop and resume").click()
+    expect(page.get_by_text("dropped", exact=True)).to_be_visible()
+    cluster.api("POST", f"/tasks/{task}/cancel")

@@ -98,6 +98,7 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     plan: draft.approval ? { steps: [{ id, agent: id, requires_approval: true }] } : undefined,
     priority: number("priority"),
     deadline_seconds: number("deadline_seconds"),
+    on_deadline: draft.on_deadline && draft.deadline_seconds ? "cancel" : undefined,
     max_attempts: number("max_attempts"),
     budget_usd: number("budget_usd"),
     on_budget: draft.on_budget && draft.budget_usd ? "approval" : undefined,
@@ -327,6 +328,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
                 <input {...bind("budget_usd")} type="number" min={0} step="any" />,
               )}
             </div>
+            {draft.deadline_seconds && checkbox("on_deadline", "Cancel instead of failing when the time is over")}
             {draft.budget_usd && checkbox("on_budget", "Ask for an approval when the budget is spent")}
             {checkbox("approval", "Require an approval before the agent runs")}
             {checkbox("hold", "Hold the task until a user starts it")}

@@ -41,6 +41,7 @@ export function amasCommand(task: NewTask, url: string, isUntyped = false): stri
     ]),
     ["priority", task.priority],
     ["deadline", task.deadline_seconds],
+    ["on-deadline", task.on_deadline],
     ["max-attempts", task.max_attempts],
     ["budget-usd", task.budget_usd],
     ["on-budget", task.on_budget],

@@ -30,6 +30,13 @@ class NewChild:
     is_detached: bool
 
 
+@dataclass(frozen=True)
+class CancelledChild:
+    """As the value of a checkpoint, it makes the cluster cancel the task and store null in one commit."""
+
+    task_id: str
+
+
 class Store:
     """Its methods block, except where noted."""
 
@@ -69,6 +76,9 @@ class Store:
         """Returns the value as a replay will return it."""
         if isinstance(value, NewChild):
             return self._spawn(call, value)
+        if isinstance(value, CancelledChild):
+            self._write(call, {"cancel_child": value.task_id}, encode(None))
+            return None
         encoded, restored = self._encode(call, value)
         self._write(call, {}, encoded)
         return restored

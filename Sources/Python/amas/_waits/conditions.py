@@ -2,10 +2,13 @@
 
 import datetime
 import hashlib
+import json
 import math
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
+from .._replay.history import NAME_BYTES, invalid_name
+from .._transport.lease import checked_json
 from .._values.encoding import clean, encode
 from ..errors import NonRetryableError
 
@@ -37,8 +40,22 @@ def conditions_of(topics: Iterable[str], children: Iterable[str], when: When | N
     return conditions
 
 
+def approval_conditions(
+    name: str, subject: str | None, details: Mapping[str, object], timeout: When | None
+) -> dict[str, Any]:
+    if not name or name != clean(name, NAME_BYTES):
+        raise invalid_name(name)
+    stored = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
+    conditions = {} if timeout is None else conditions_of((), (), timeout)
+    return conditions | {"approval": {"name": name, "subject": subject or name, "details": stored}}
+
+
 def name_of(verb: str, conditions: dict[str, Any]) -> str:
     """The time is left out, because an agent may compute it from the clock."""
+    if request := conditions.get("approval"):
+        # With the digest in the name, no replay can give a decision to a request for something else.
+        content = json.dumps(request["details"] or request["subject"], sort_keys=True)
+        return f"(decision) {clean(request['name'], LABEL_BYTES)} {digest_of([request['name'], content])}"
     parts = [f"({verb})"]
     if topics := conditions.get("topics"):
         label = ",".join(topics)

@@ -1,16 +1,16 @@
-"""`delay`, `receive`, `select`, `spawn` and `join` as sequences of waits and checkpoints.
+"""`delay`, `receive`, `select`, `approval`, `spawn`, `cancel` and `join` as sequences of waits and checkpoints.
 
 Each is a generator that yields its calls and gets their values, so that the sync and the async form share it.
 """
 
 import json
-from collections.abc import Coroutine, Generator, Iterable, Mapping
+from collections.abc import Callable, Coroutine, Generator, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.steps import Steps
-from .._checkpoints.store import NewChild
+from .._checkpoints.store import CancelledChild, NewChild
 from .._operations import Selected
 from .._replay.current import is_on_event_loop
 from .._replay.tree import Call
@@ -19,8 +19,17 @@ from .._values.conversion import to_plain_json
 from .._values.encoding import clean
 from ..checkpoint import Checkpoint
 from ..client import FINISHED, Task
-from ..errors import NonRetryableError
-from .conditions import LABEL_BYTES, MOST_CHILDREN, When, conditions_of, digest_of, name_of, strings_of
+from ..errors import NonRetryableError, Rejected
+from .conditions import (
+    LABEL_BYTES,
+    MOST_CHILDREN,
+    When,
+    approval_conditions,
+    conditions_of,
+    digest_of,
+    name_of,
+    strings_of,
+)
 from .waits import Waits
 
 Value = TypeVar("Value")
@@ -39,7 +48,7 @@ class _ReadChildren:
     ids: list[str]
 
 
-Request = _WaitFor | _ReadChildren | NewChild
+Request = _WaitFor | _ReadChildren | NewChild | CancelledChild
 Operation = Generator[Request, Any, Value]
 
 
@@ -66,6 +75,22 @@ def select(topics: Iterable[str], children: Iterable[str], timeout: When | None)
             return Selected("child", task=finished[outcome["task_id"]])
 
 
+def approval(
+    name: str,
+    subject: str | None,
+    details: Mapping[str, object] | None,
+    timeout: When | None,
+    granted: Callable[[str, str], Value],
+) -> Operation[Value]:
+    """`granted` creates the result from the user and the reason."""
+    outcome = yield _WaitFor("approval", approval_conditions(name, subject, details or {}, timeout))
+    if outcome["kind"] == "timeout":
+        raise Rejected(name, None, "", timed_out=True)
+    if not outcome["approved"]:
+        raise Rejected(name, outcome["decided_by"], outcome["reason"], timed_out=False)
+    return granted(outcome["decided_by"], outcome["reason"])
+
+
 def spawn(
     task_type: str, parameters: Mapping[str, object] | None, detached: bool, fields: Mapping[str, object]
 ) -> Operation[str]:
@@ -78,6 +103,12 @@ def spawn(
         raise NonRetryableError(f"the child of type {task_type!r} cannot be stored as JSON: {error}") from None
     value = yield NewChild(task, detached)
     return str(value["task_id"])
+
+
+def cancel(child: str) -> Operation[None]:
+    if not isinstance(child, str):
+        raise NonRetryableError(f"ctx.cancel needs the ID that ctx.spawn has returned, not {type(child).__name__}")
+    yield CancelledChild(child)
 
 
 def join(children: Iterable[str]) -> Operation[list[Task]]:
@@ -169,6 +200,8 @@ class Operations:
             name = name_of(request.verb, request.conditions)
         elif isinstance(request, _ReadChildren):
             name = f"(results) {digest_of(request.ids)}"
+        elif isinstance(request, CancelledChild):
+            name = f"(cancel) {clean(request.task_id, LABEL_BYTES)}"
         else:
             name = f"(spawn) {clean(str(request.task['task_type']), LABEL_BYTES)}"
             arguments = digest_of([json.dumps(request.task, sort_keys=True)]), request.is_detached

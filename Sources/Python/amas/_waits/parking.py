@@ -54,7 +54,7 @@ class Wait:
 
     @property
     def is_delay(self) -> bool:
-        return "topics" not in self.conditions and "children" not in self.conditions
+        return self.conditions.keys() <= {"seconds", "until"}
 
 
 class Parked:

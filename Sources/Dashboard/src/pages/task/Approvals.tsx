@@ -13,17 +13,30 @@ import { Timeline } from "./timeline/Timeline";
 interface Props {
   task: Task;
   step: Progress["steps"][number];
+  approval: NonNullable<Progress["steps"][number]["approval"]>;
   /** Whether to name the task, outside its own page. */
   showsTask?: boolean;
 }
 
-/** The steps of a task that await a decision. */
-export function Approvals({ progress, ...props }: Omit<Props, "step"> & { progress: Progress }): ReactElement {
-  const awaited = progress.steps.filter((step) => step.approval?.state === "awaited");
+type ListProps = Omit<Props, "step" | "approval"> & { progress: Progress };
+
+/** A node of an earlier release has only `approval`. */
+function openApprovals({ open_approvals, approval }: Props["step"]): Props["approval"][] {
+  return open_approvals ?? (approval?.state === "awaited" ? [approval] : []);
+}
+
+/** The steps and requests of a task that await a decision. */
+export function Approvals({ progress, ...props }: ListProps): ReactElement {
+  const awaited = progress.steps.flatMap((step) => openApprovals(step).map((approval) => ({ step, approval })));
   return (
     <>
-      {awaited.map((step) => (
-        <Approval key={`${step.id} ${step.approval?.request} ${step.approval?.asked_at}`} step={step} {...props} />
+      {awaited.map(({ step, approval }) => (
+        <Approval
+          key={`${step.id} ${approval.request} ${approval.asked_at}`}
+          step={step}
+          approval={approval}
+          {...props}
+        />
       ))}
     </>
   );
@@ -40,22 +53,23 @@ function Background({ task }: { task: Task }): ReactElement {
   );
 }
 
-function Approval({ task, step, showsTask }: Props): ReactElement {
+function Approval({ task, step, approval, showsTask }: Props): ReactElement {
   const mayDecide = useTaskPermission()("task:approve", task);
   const agent = useAgents().data?.find((one) => one.agent_id === step.agent);
   // A running step has asked to take one action. The decision names the request, so it cannot apply to a later one.
-  const request = step.approval?.request ?? undefined;
-  const parameters: Record<string, unknown> = { ...(request ? {} : task.parameters), ...step.approval?.parameters };
+  const request = approval.request ?? undefined;
+  const parameters: Record<string, unknown> = { ...(request ? {} : task.parameters), ...approval.parameters };
   const patch = step.agent === "integration_agent" && request === "propose_patch" ? parameters.patch : undefined;
   if (typeof patch === "string") parameters.patch = undefined;
-  const absence = request && !step.approval?.parameters ? "shown to those who may control or approve the task" : "none";
+  const absence = request && !approval.parameters ? "shown to those who may control or approve the task" : "none";
   const path = { task_id: task.task_id };
-  const subject = `step ${step.id} of ${task.title}`;
-  const budget = step.approval?.budget_usd;
+  const name = openApprovals(step).length > 1 ? `request ${request}` : `step ${step.id}`;
+  const subject = `${name} of ${task.title}`;
+  const budget = approval.budget_usd;
   async function approve(idempotencyKey: string, budget_usd?: number): Promise<string> {
     const body = { step: step.id, request, budget_usd };
     await api("POST /api/v1/tasks/{task_id}/approve", { path, idempotencyKey, body });
-    return `Approved step ${step.id}.`;
+    return `Approved ${name}.`;
   }
   return (
     <article className="approval stack" aria-label={`Approval of ${subject}`}>
@@ -63,7 +77,7 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
       <Facts
         items={{
           // A subject narrows the decision to one action of the step.
-          Action: revealed(step.approval?.subject ?? request ?? `Run step ${step.id}`),
+          Action: revealed(approval.subject ?? request ?? `Run step ${step.id}`),
           Agent: agent ? `${agent.name} (${step.agent})` : step.agent,
           Tools: !request && agent?.tools.map((tool) => tool.name).join(", "),
           Target: task.target && <code>{task.target}</code>,
@@ -73,7 +87,7 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
           Requested: (
             <>
               by {request && `step ${step.id}, for `}
-              {task.created_by}, <Time value={step.approval?.asked_at} />
+              {task.created_by}, <Time value={approval.asked_at} />
             </>
           ),
         }}
@@ -97,7 +111,7 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
           <DialogButton
             label="Reject"
             subject={subject}
-            title={`Reject step ${step.id}?`}
+            title={`Reject ${name}?`}
             isDestructive
             onConfirm={async (values, idempotencyKey) => {
               await api("POST /api/v1/tasks/{task_id}/reject", {
@@ -105,10 +119,13 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
                 idempotencyKey,
                 body: { step: step.id, request, reason: values("reason") },
               });
-              return `Rejected step ${step.id}.`;
+              return `Rejected ${name}.`;
             }}
           >
-            <p>{request && "The action is not taken. "}The step fails, and the steps that need it are skipped.</p>
+            <p>
+              {request ? "The action is not taken. Unless the agent handles the rejection, the" : "The"} step fails, and
+              the steps that need it are skipped.
+            </p>
             <Field label="Reason (optional)">
               <input name="reason" />
             </Field>

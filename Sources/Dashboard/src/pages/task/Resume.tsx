@@ -89,6 +89,34 @@ export function ResumeFromButton({ task, progress, checkpoint }: ResumeFromProps
   );
 }
 
+export function DropMessageButton({ task, message }: { task: Task; message: Entry }): ReactElement | null {
+  const mayResume = useTaskPermission()("task:execute", task);
+  if (!mayResume || task.status !== "failed" || message.status === "dropped") return null;
+  return (
+    <div className="row">
+      <DialogButton
+        className="small"
+        label="Drop and resume"
+        title="Resume the task without this message?"
+        isDestructive
+        onConfirm={async (_, idempotencyKey) => {
+          await api("POST /api/v1/tasks/{task_id}/resume", {
+            path: { task_id: task.task_id },
+            idempotencyKey,
+            body: { drop_messages: [message.id] },
+          });
+          return "The task continues without the message.";
+        }}
+      >
+        <p>
+          If the agent has received it, the checkpoints and approvals that were stored since then are discarded, and
+          later messages are delivered again.
+        </p>
+      </DialogButton>
+    </div>
+  );
+}
+
 /** For every dialog that offers `execute` or `replay`. */
 export function RepeatedEffectsWarning(): ReactElement {
   return (

@@ -104,6 +104,7 @@ function factsOfKind(props: Props): Record<string, ReactNode> {
         Value: value("value", entry.value),
         "Start of the value": text("start of the value", entry.value_preview),
         "Sent by": entry.sent_by,
+        "Dropped by": entry.dropped_by,
       };
     case "stream":
       return { "Items and markers": entry.count };

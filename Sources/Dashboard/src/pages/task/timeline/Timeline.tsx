@@ -4,7 +4,7 @@ import { type Execution, isFinished, type Progress, type Task } from "../../../a
 import { Empty, Loaded, Notice } from "../../../components/Feedback";
 import { useNow } from "../../../components/Values";
 import { count } from "../../../format";
-import { ResumeFromButton } from "../Resume";
+import { DropMessageButton, ResumeFromButton } from "../Resume";
 import { timeAxis } from "./axis";
 import { describeEntry } from "./describe";
 import { EntryDetails } from "./EntryDetails";
@@ -71,7 +71,10 @@ function Entries({ task, progress, executions = [], journal }: Props & { journal
       details={() => (
         <>
           <EntryDetails entry={entry} journal={journal} executions={executions} />
-          {entry.kind === "checkpoint" && <ResumeFromButton task={task} progress={progress} checkpoint={entry} />}
+          {entry.kind === "message" && <DropMessageButton task={task} message={entry} />}
+          {(entry.kind === "checkpoint" || entry.approval) && (
+            <ResumeFromButton task={task} progress={progress} checkpoint={entry} />
+          )}
         </>
       )}
     />

@@ -78,7 +78,8 @@ function usage({ provider, tokens, cost_usd, replayed, changed }: Entry): string
   return parts.filter(Boolean).join(" · ");
 }
 
-function waitTitle({ topics = [], children = 0 }: Entry): string {
+function waitTitle({ topics = [], children = 0, approval }: Entry): string {
+  if (approval) return `For the approval ${revealed(approval)}`;
   const awaited = [
     topics.length > 0 && `a message on ${revealed(topics.join(", "))}`,
     children > 0 && plural(children, "child task"),
