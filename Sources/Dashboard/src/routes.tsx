@@ -59,7 +59,7 @@ export const sections: Array<Route & Section> = [
     path: "/conversations",
     group: "Work",
     label: "Conversations",
-    permission: "task:read",
+    permission: "task:execute",
     render: () => <Conversations />,
     icon: "M4 5h16v11H10l-4 4v-4H4z",
   },
@@ -190,7 +190,7 @@ const routes: Route[] = [
   { path: "/models", permission: ["analytics:read", "system:monitor"], render: () => <Models /> },
   { path: "/tasks/new", permission: "task:create", render: () => <NewTask /> },
   { path: "/tasks/*", permission: "task:read", render: (id) => <TaskPage key={id} id={id} /> },
-  { path: "/conversations/*", permission: "task:read", render: (id) => <ConversationPage key={id} agent={id} /> },
+  { path: "/conversations/*", permission: "task:execute", render: (id) => <ConversationPage key={id} agent={id} /> },
   { path: "/integrations/*", permission: "integration:read", render: (id) => <IntegrationPage key={id} id={id} /> },
   {
     path: "/integrations/-/deliveries/*",

@@ -165,7 +165,7 @@ def awaiting(cluster):
 @pytest.mark.parametrize(
     ("role", "sections", "controls"),
     [
-        ("viewer", [*(page for page in WORK if page != "Inputs"), *INSIGHT, "Access"], set()),
+        ("viewer", [*(page for page in WORK if page not in ("Inputs", "Conversations")), *INSIGHT, "Access"], set()),
         ("user", [*WORK, *INSIGHT, "Access"], {"New task"}),
         ("analyst", [*WORK, *INSIGHT, "Access"], {"New task", "Cancel task"}),
         (
