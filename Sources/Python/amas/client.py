@@ -431,7 +431,7 @@ class Conversation:
         return self._client._call("POST", self._path("/messages"), encode(message), headers, wait)
 
     def _read(self, suffix: str, **query: object) -> Any:
-        return self._request("GET", self._path(suffix, consistency="strong", **query))
+        return self._request("GET", self._path(suffix, **query))
 
     def _request(self, method: str, path: str) -> Any:
         retry = within(self._client._retry_seconds)

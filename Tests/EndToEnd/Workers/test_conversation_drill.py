@@ -45,7 +45,7 @@ def check(cluster, chat, senders):
         seen = turns[number].data
         earlier = history[:index]
         assert (seen["turn"], seen["previous"], seen["sum"]) == (index + 1, earlier[-1:], sum(earlier) + number)
-    stored = cluster.api("GET", f"/agents/{chat.agent}/conversations/{chat.key}?consistency=strong")
+    stored = cluster.api("GET", f"/agents/{chat.agent}/conversations/{chat.key}")
     assert (stored["turns"], stored["queued_turns"], stored["state"]) == (len(turns), 0, {"sum": sum(turns)})
     return list(turns.values())
 
