@@ -113,7 +113,7 @@ def test_a_failed_turn_can_only_be_resumed_and_only_until_the_next_starts(chat, 
     queue.work("complete", chat.job(), error={"message": "broken"})
     if is_archived:
         archive(task_id)
-    for method, path in ("POST", "/tasks/{}/execute"), ("POST", "/dead-letters/{}/retry"), ("GET", "/tasks/{}/export"):
+    for method, path in ("POST", "/tasks/{}/execute"), ("POST", "/dead-letters/{}/replay"), ("GET", "/tasks/{}/export"):
         reply = queue.send(method, path.format(task_id))
         assert reply.status == 409 and "conversation" in reply.text, reply
     queue.send("POST", f"/tasks/{task_id}/resume").require_success("resume")
