@@ -1,6 +1,6 @@
 """Who may use a conversation."""
 
-from members import Member, waiting
+from members import Member, catch_up, waiting
 
 ROUTES = [("GET", ""), ("GET", "/history"), ("GET", "/turns"), ("POST", "/messages"), ("DELETE", "")]
 
@@ -17,7 +17,10 @@ def owners(member: Member) -> list[str]:
 
 
 def test_a_key_is_unique_within_its_owner(cluster, alice, colleague, outsider):
-    path = f"/agents/{alice.agent(conversation=True, shared=True)}/conversations/key"
+    agent = alice.agent(conversation=True)
+    cluster.api("PATCH", f"/agents/{agent}", {"shared": True})
+    catch_up(cluster)
+    path = f"/agents/{agent}/conversations/key"
     team = f"?team={alice.team}"
     personal = f"?user={alice.name}"
     for member, query in (alice, ""), (alice, team), (colleague, team), (outsider, ""):
@@ -33,6 +36,7 @@ def test_a_key_is_unique_within_its_owner(cluster, alice, colleague, outsider):
     for scope in "task:read", "task:create", "task:execute":
         assert statuses(alice.with_key(scopes=[scope]), path, "") == [403] * 5
     assert statuses(colleague, path, team) == [200, 200, 200, 201, 204]
+    cluster.api("DELETE", f"/agents/{agent}")
 
 
 def test_the_turn_of_a_revoked_key_is_held_and_keeps_its_place(cluster, alice):

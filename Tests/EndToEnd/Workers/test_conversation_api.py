@@ -206,7 +206,8 @@ def test_a_change_is_checked_before_anything_commits(chat, queue):
     for change in [], {"append": {}}, {"replace": 1}, {"other": 1}:
         assert queue.post("complete", job, result=1, conversation=change).status == 422
     assert queue.post("complete", job, release=True, conversation={}).status == 422
-    largest = {"state": "x" * ((64 << 10) - 2), "append": ["x" * 174] * 4096}
+    # Each item takes 176 bytes with its quotes and the space before it.
+    largest = {"state": "x" * ((64 << 10) - 2), "append": ["x" * 173] * 4096}
     queue.work("complete", job, result="r" * 60_000, conversation=largest)
     assert (queue.task(job["task_id"])["status"], chat.get()["history_length"]) == ("completed", 4096)
 
