@@ -38,10 +38,12 @@ export interface Schemas {
     "built_in": boolean;
     "cancel_grace_seconds"?: number;
     "child_task_types"?: Array<string>;
+    "conversation"?: boolean;
     "created_at"?: string;
     "created_by"?: string;
     "description"?: string;
     "figures"?: Schemas["RunFigures"] | null;
+    "idle_seconds"?: number;
     "max_turns"?: number | null;
     "model"?: string | null;
     "name": string;
@@ -72,7 +74,9 @@ export interface Schemas {
   "AgentChange": {
     "cancel_grace_seconds"?: number;
     "child_task_types"?: Array<string>;
+    "conversation"?: boolean;
     "description"?: string;
+    "idle_seconds"?: number;
     "max_turns"?: number;
     "model"?: string;
     "name"?: string;
@@ -466,6 +470,38 @@ export interface Schemas {
     "input": string | Array<unknown>;
     "model"?: string | null;
   };
+  "Conversation": {
+    "agent": string;
+    "created_at": string;
+    "history_length": number;
+    "key": string;
+    "queued_turns": number;
+    "state": unknown;
+    "team": string | null;
+    "turns": number;
+    "updated_at": string;
+    "user": string | null;
+  };
+  "ConversationHistory": {
+    "items": Array<unknown>;
+    "length": number;
+    "start": number;
+  };
+  "ConversationList": {
+    "conversations": Array<Schemas["ConversationSummary"]>;
+    "next_cursor": string | null;
+  };
+  "ConversationSummary": {
+    "agent": string;
+    "created_at": string;
+    "history_length": number;
+    "key": string;
+    "queued_turns": number;
+    "team": string | null;
+    "turns": number;
+    "updated_at": string;
+    "user": string | null;
+  };
   "CreatedAPIKey": {
     "created_at"?: string;
     "expires_at"?: string | null;
@@ -841,6 +877,10 @@ export interface Schemas {
     "cancel_grace_seconds": number;
     "cancelling": boolean;
     "checkpoints": Record<string, unknown>;
+    "conversation"?: {
+      "key": string;
+      "turn": number;
+    };
     "created_by": string;
     "deadline": string | null;
     "deferred": boolean;
@@ -878,6 +918,7 @@ export interface Schemas {
     "shows_content": boolean;
   };
   "JournalEntry": {
+    "approval"?: string;
     "arguments"?: unknown;
     "attempt": number | null;
     "changed"?: boolean;
@@ -889,6 +930,7 @@ export interface Schemas {
     "detached"?: boolean;
     "details"?: Record<string, unknown>;
     "discarded"?: number;
+    "dropped_by"?: string;
     "duration_seconds": number | null;
     "ended_at": string | null;
     "error": string | null;
@@ -995,6 +1037,25 @@ export interface Schemas {
       "task_type": string;
     }>;
     "trained_on"?: number;
+  };
+  "LeasedTurn": {
+    "history_length": number;
+    "key": string;
+    "message": unknown;
+    "sender": string;
+    "state": unknown;
+    "turn": number;
+    "unfinished_turns": Array<{
+      "checkpoints": Array<{
+        "name": string;
+        "value": unknown;
+      }>;
+      "message": unknown;
+      "omitted_checkpoints": number;
+      "sender": string;
+      "status": string;
+      "task_id": string;
+    }>;
   };
   "Login": {
     "name": string;
@@ -1105,7 +1166,9 @@ export interface Schemas {
     "agent_id"?: string;
     "cancel_grace_seconds"?: number;
     "child_task_types"?: Array<string>;
+    "conversation"?: boolean;
     "description"?: string;
+    "idle_seconds"?: number;
     "max_turns"?: number;
     "model"?: string;
     "name": string;
@@ -1193,6 +1256,7 @@ export interface Schemas {
     "description"?: string;
     "max_attempts"?: number;
     "on_budget"?: "fail" | "approval";
+    "on_deadline"?: "fail" | "cancel";
     "parameters"?: Record<string, unknown>;
     "plan"?: {
       "steps": Array<{
@@ -1216,6 +1280,25 @@ export interface Schemas {
   "NewTasks": {
     "offset"?: number;
     "tasks": Array<unknown>;
+  };
+  "NewTurn": {
+    "budget_usd"?: number;
+    "callback_secret"?: string;
+    "callback_url"?: string;
+    "concurrency_key"?: string;
+    "concurrency_limit"?: number;
+    "deadline_seconds"?: number;
+    "description"?: string;
+    "if_busy"?: "interrupt" | "queue" | "reject";
+    "max_attempts"?: number;
+    "on_budget"?: "fail" | "approval";
+    "on_deadline"?: "fail" | "cancel";
+    "parameters"?: Record<string, unknown>;
+    "priority"?: number;
+    "secret"?: string;
+    "target"?: string | null;
+    "title"?: string;
+    "value": unknown;
   };
   "NewUser": {
     "disabled"?: boolean;
@@ -1544,6 +1627,7 @@ export interface Schemas {
   };
   "Resumption": {
     "budget_usd"?: number;
+    "drop_messages"?: Array<string>;
     "from"?: string;
     "step"?: string;
     "version"?: string;
@@ -1746,6 +1830,17 @@ export interface Schemas {
       "worker": string | null;
     } | null;
     "needs": Array<string>;
+    "open_approvals": Array<{
+      "asked_at": string | null;
+      "budget_usd": number | null;
+      "decided_at": string | null;
+      "decided_by": string | null;
+      "parameters": Record<string, unknown> | null;
+      "reason": string | null;
+      "request": string | null;
+      "state": "awaited" | "approved" | "rejected";
+      "subject": string | null;
+    }>;
     "started_at": string | null;
     "status": string;
   };
@@ -2089,6 +2184,16 @@ export interface Schemas {
     "dedupe_key"?: string | null;
     "parameters"?: Record<string, unknown> | null;
   };
+  "Turn": {
+    "created_at": string;
+    "message": unknown;
+    "number": number;
+    "sender": string;
+    "task_id": string;
+  };
+  "TurnList": {
+    "turns": Array<Schemas["Turn"]>;
+  };
   "Upload": {
     "bytes": number;
     "created_at": string;
@@ -2226,7 +2331,10 @@ export interface Schemas {
     "ready": boolean;
     "seconds_left": number | null;
     "value": {
-      "kind": "message" | "children" | "timeout" | "cancelled";
+      "approved"?: boolean;
+      "decided_by"?: string;
+      "kind": "message" | "children" | "timeout" | "cancelled" | "approval";
+      "reason"?: string;
       "sent_by"?: string;
       "task_id"?: string;
       "topic"?: string;
@@ -2253,6 +2361,7 @@ export interface Schemas {
   };
   "WorkClaim": {
     "agents"?: Array<string>;
+    "conversations"?: boolean;
     "features"?: Array<string>;
     "lease_seconds"?: number;
     "max"?: number;
@@ -2285,6 +2394,16 @@ export interface Schemas {
       "message"?: string;
       "percent"?: number;
     }>;
+  };
+  "WorkHistory": {
+    "lease": string;
+    "limit"?: number;
+    "start"?: number;
+  };
+  "WorkHistoryPage": {
+    "items": Array<unknown>;
+    "length": number;
+    "start": number;
   };
   "WorkLease": {
     "lease": string;
@@ -2325,6 +2444,11 @@ export interface Schemas {
   };
   "WorkWait": {
     "any"?: boolean;
+    "approval"?: {
+      "details"?: Record<string, unknown>;
+      "name": string;
+      "subject"?: string;
+    };
     "call"?: string;
     "children"?: Array<string>;
     "lease": string;
@@ -2361,6 +2485,19 @@ export interface Operations {
         "agent_id": string | number;
       };
       "ifMatch"?: string;
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/agents/{agent_id}/conversations/{key}": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
     };
     "response": null;
   };
@@ -2522,6 +2659,49 @@ export interface Operations {
     };
     "response": Schemas["Agent"];
   };
+  "GET /api/v1/agents/{agent_id}/conversations/{key}": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+    };
+    "response": Schemas["Conversation"];
+  };
+  "GET /api/v1/agents/{agent_id}/conversations/{key}/history": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+        "start"?: number;
+        "limit"?: number;
+      };
+    };
+    "response": Schemas["ConversationHistory"];
+  };
+  "GET /api/v1/agents/{agent_id}/conversations/{key}/turns": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+        "limit"?: number;
+        "before"?: number;
+      };
+    };
+    "response": Schemas["TurnList"];
+  };
   "GET /api/v1/analytics/agents": {
     "options": {
       "query"?: {
@@ -2647,6 +2827,16 @@ export interface Operations {
       };
     };
     "response": Schemas["ClusterSettings"];
+  };
+  "GET /api/v1/conversations": {
+    "options": {
+      "query"?: {
+        "agent"?: string;
+        "limit"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["ConversationList"];
   };
   "GET /api/v1/dead-letters": {
     "options": {
@@ -3456,6 +3646,21 @@ export interface Operations {
     };
     "response": Schemas["ProviderCheck"];
   };
+  "POST /api/v1/agents/{agent_id}/conversations/{key}/messages": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+      "idempotencyKey"?: string;
+      "body": Schemas["NewTurn"];
+    };
+    "response": Schemas["Task"];
+  };
   "POST /api/v1/auth/api-keys": {
     "options": {
       "idempotencyKey"?: string;
@@ -3892,6 +4097,12 @@ export interface Operations {
     };
     "response": null;
   };
+  "POST /api/v1/work/conversation": {
+    "options": {
+      "body": Schemas["WorkLease"];
+    };
+    "response": Schemas["LeasedTurn"];
+  };
   "POST /api/v1/work/emit": {
     "options": {
       "body": Schemas["WorkEmit"];
@@ -3903,6 +4114,12 @@ export interface Operations {
       "body": Schemas["WorkHeartbeat"];
     };
     "response": Schemas["CancellingLeases"] | null;
+  };
+  "POST /api/v1/work/history": {
+    "options": {
+      "body": Schemas["WorkHistory"];
+    };
+    "response": Schemas["WorkHistoryPage"];
   };
   "POST /api/v1/work/job": {
     "options": {
