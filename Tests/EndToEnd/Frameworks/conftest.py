@@ -62,7 +62,7 @@ def serve(cluster):
             definition = {"agent_id": name, "name": name, "queue": name, "replay_model_calls": True, **existing}
             cluster.api("POST", "/agents", definition)
             worker = amas.Worker(definition["queue"], url=url, token=token, grace_seconds=0, lease_seconds=TIMEOUT)
-            worker.agent(name, replay_model_calls=True)(function)
+            worker.agent(name, replay_model_calls=True, conversation=existing.get("conversation", False))(function)
             threading.Thread(target=worker.run, daemon=True).start()
             stack.callback(worker.stop)
             return name
