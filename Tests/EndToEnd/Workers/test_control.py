@@ -222,9 +222,11 @@ def test_a_deadline_can_start_compensation(client, serve):
 @pytest.mark.parametrize("is_archived", [False, True])
 def test_a_resume_drops_a_received_and_an_unread_message(cluster, client, serve, archive, is_archived):
     parsed = []
+    keys = set()
 
     def parse(text):
         parsed.append(text)
+        keys.add(amas.current().idempotency_key)
         return int(text)
 
     def agent(ctx):
@@ -247,7 +249,7 @@ def test_a_resume_drops_a_received_and_an_unread_message(cluster, client, serve,
             client.resume(task.id, drop_messages=[ids["bad"], unknown])
     command(cluster, "resume", task.id, "--drop-message", ids["bad"], "--drop-message", ids["worse"])
     assert client.wait(task.id, timeout=TIMEOUT).data == [1, 2, 3]
-    assert parsed == ["1", "bad", "2", "3"]
+    assert parsed == ["1", "bad", "2", "3"] and len(keys) == 4
     if is_archived:
         archive(task.id)
     assert statuses(client, task.id, "message") == ["received", "dropped"] * 2 + ["received"] * 2

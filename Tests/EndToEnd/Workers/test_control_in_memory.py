@@ -93,3 +93,27 @@ def test_a_dropped_message_returns_the_later_ones():
         run.resume(drop_messages=[run.messages.index(("number", "bad"))])
         run.send("number", "2")
         assert run.result() == [1, 2]
+
+
+@pytest.mark.parametrize("interrupt", [False, True])
+def test_the_next_message_does_not_get_the_idempotency_keys_of_a_dropped_one(interrupt):
+    keys = {}
+
+    def agent(ctx):
+        def effect(name, text):
+            keys[name, text] = ctx.idempotency_key
+            return int(text) if name == "charge" else None
+
+        while text := ctx.receive("number"):
+            ctx.step("reserve", effect, "reserve", text)
+            ctx.step("charge", effect, "charge", text)
+
+    with Environment(agent, version="v1", interrupt=interrupt) as environment:
+        run = environment.submit("agent")
+        run.send("number", "1")
+        run.send("number", "bad")
+        run.resume(drop_messages=[1])
+        for text in "2", "3", "":
+            run.send("number", text)
+        run.result()
+    assert len(set(keys.values())) == 8

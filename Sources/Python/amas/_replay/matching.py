@@ -264,6 +264,8 @@ class Matcher:
         if self._was_removed(entry, call):
             call.predecessor = stored
             return self._allocate(call)
+        if self._was_for_other_message(entry, call):
+            return self._allocate(call)
         if _is_bound(entry) and not self._may_be_same(stored, call.identity):
             if self._uses[stored.base] == 1 and self._is_only(entry):
                 self._matched_by_name[stored.base] = call
@@ -282,6 +284,12 @@ class Matcher:
             self._guesses[_exact_key(stored)] = entry
             self._guesses[_arguments_key(stored)] = entry
         return True
+
+    def _was_for_other_message(self, entry: Entry, call: Call) -> bool:
+        """The call for the next message must not get the idempotency key of a dropped one."""
+        if not entry.content.get("discarded") or entry.sequence > self._names.last_receipt or self._is_only(entry):
+            return False
+        return not self._may_be_same(_identity(entry), call.identity)
 
     def _was_removed(self, entry: Entry, call: Call) -> bool:
         """Whether it is another version's, whose code has a call that this one lacks."""
