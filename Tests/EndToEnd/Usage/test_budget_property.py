@@ -179,7 +179,6 @@ def test_a_failed_attempt_is_added_to_its_task_once(alice):
     assert booked == pytest.approx(cost(alice.calls(2)), abs=1e-5)
 
 
-@pytest.mark.slow
 def test_a_stream_keeps_its_reservation_beyond_its_timeout(cluster, alice):
     _, worker = leased_task(alice, 0.2)
     burst = unique("burst")
