@@ -56,7 +56,7 @@ class Observation(contextlib.ExitStack):
         providers = [{"id": name, "base_url": f"{self.simulator_url}/{name}/v1", "api_key_env": "STAND_IN_KEY"}
                      for name in ["openai", "mistral"]]
         settings = {"AMAS_PROVIDERS": json.dumps(providers), "STAND_IN_KEY": "sk-stand-in", "SCRAPE_INTERVAL": "2s",
-                    "AMAS_TRACES_COLLECTOR": f"http://127.0.0.1:{receiver_port}",
+                    "AMAS_TRACES_COLLECTOR": f"http://127.0.0.1:{receiver_port}", "AMAS_ROUTER_DAILY_USD": "1000",
                     "AMAS_EGRESS_ALLOW_HTTP": "true", "AMAS_EGRESS_ALLOW_PRIVATE": "127.0.0.1/32"}
         print("▸ starting a cluster with Prometheus and Alertmanager", file=sys.stderr)
         self.nodes = self.enter_context(running_cluster(amas, None, port, "--observe", **settings))

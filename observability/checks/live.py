@@ -46,7 +46,7 @@ def check_expressions(cluster):
     verify(f"{len(queries)} expressions of {len(panels)} panels return data", without_data(queries))
     conditions = [part for rule in alerts().values() for part in re.split(r"\n(?:and|or) ", rule["expr"].strip())]
     verify(f"{len(conditions)} conditions of alerts return data without their comparison",
-           without_data([re.sub(r" (>|<|==) [\d.* ]+$", "", condition) for condition in conditions]))
+           without_data([re.sub(r" (>=?|<|==) [\d.* ]+$", "", condition) for condition in conditions]))
 
 
 def decoded_spans(body):
