@@ -35,7 +35,8 @@ prepare_suite() {
     Dashboard)
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages
-      add_test_packages playwright axe-playwright-python oidc-provider-mock ;;
+      add_test_packages playwright axe-playwright-python oidc-provider-mock
+      install_amas_package ;;
     Frameworks)
       local frameworks=(openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[mcp,openai]'
         'fastmcp-slim[server]')
