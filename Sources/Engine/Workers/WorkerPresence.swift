@@ -12,10 +12,11 @@ package final class WorkerPresence: Sendable {
         package var queues: [String]
         /// Nil if it takes the steps of all agents, or has too many to report.
         var agents: [String]?
-        /// These three are optional, because nodes of earlier releases do not report them.
+        /// These are optional, because nodes of earlier releases do not report them.
         package var version: String?
         var supportsDryReplay: Bool?
         var isProtocolTwo: Bool?
+        var supportsConversations: Bool?
 
         package init(_ claim: JobsClaimed, tenant: String) {
             self.tenant = tenant
@@ -25,6 +26,7 @@ package final class WorkerPresence: Sendable {
             version = claim.version.isEmpty ? nil : claim.version
             supportsDryReplay = claim.supportsDryReplay ? true : nil
             isProtocolTwo = claim.isProtocolTwo
+            supportsConversations = claim.supportsConversations
         }
 
         /// A lease does not name the worker's other agents and queues.
@@ -45,6 +47,7 @@ package final class WorkerPresence: Sendable {
             claim.agents = agents ?? []
             claim.version = version ?? ""
             claim.isProtocolTwo = isProtocolTwo ?? true
+            claim.supportsConversations = supportsConversations ?? true
             return JobFilter(claim)
         }
     }

@@ -219,3 +219,15 @@ def test_an_ordinary_task_has_no_conversation(queue):
     assert "conversation" not in job
     assert queue.post("conversation", job).status == queue.post("history", job).status == 422
     assert queue.post("complete", job, result=1, conversation={}).status == 422
+
+
+def test_a_turn_is_claimable_while_its_worker_is_busy(chat, queue):
+    chat.send("first")
+    chat.job()
+    Chat(queue, "another key").send("second")
+
+    def counts():
+        (row,) = (row for row in queue.send("GET", "/queues?limit=1000").json["queues"] if row["name"] == queue.name)
+        return row["waiting"], row["unclaimable"]
+
+    eventually(lambda: counts() == (1, 0), "a claimable turn")
