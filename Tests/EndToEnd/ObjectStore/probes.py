@@ -39,4 +39,6 @@ def expire_now(cluster):
     """The leader removes expired files once a minute. Only --all waits for that."""
     cluster.psql("-c", "UPDATE file_objects SET created_at = created_at - interval '10 minutes'")
     if os.environ["TEST_ALL"] != "yes":
-        cluster.psql("-c", "DELETE FROM files WHERE expires_at <= now()")
+        # One row per transaction, as the leader does. Locking several can deadlock with the deletion of a task.
+        for file_id in cluster.psql("-c", "SELECT file_id FROM files WHERE expires_at <= now()").split():
+            cluster.psql("-c", f"DELETE FROM files WHERE file_id = '{file_id}' AND expires_at <= now()")
