@@ -66,4 +66,4 @@ def test_an_administrator_reads_continues_and_deletes_a_conversation(page, clust
     page.get_by_role("button", name="Delete").click()
     page.get_by_role("dialog").get_by_role("button", name="Delete").click()
     expect(page.get_by_role("heading", name="Conversations")).to_be_visible()
-    expect(page.get_by_role("link", name=KEY)).to_have_count(0)
+    expect(page.get_by_text("There are no conversations")).to_be_visible()

@@ -48,7 +48,7 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
 
   async function erase(): Promise<string> {
     await api("DELETE /api/v1/agents/{agent_id}/conversations/{key}", { path, query: owner });
-    navigate("/conversations", { replace: true });
+    navigate(`/conversations?${new URLSearchParams({ agent })}`, { replace: true });
     return "The conversation is deleted.";
   }
 
