@@ -1,3 +1,5 @@
+import Synchronization
+
 // These types are classes because each is large and passes through several tasks and asynchronous frames.
 
 /// One call to a provider.
@@ -12,6 +14,8 @@ final class AskedProvider: Sendable {
     let grant: AttemptFunding.Grant
     /// A further rate limit of this request pauses the model only if a probe is limited too.
     let wasLimited: Bool
+    /// Set when the request calls the next provider beyond the allowance for hedges.
+    let isPresumedHanging = Atomic(false)
 
     init(
         position: Int, provider: ProviderConfiguration, pass: ProviderGate.Pass, hasFullTime: Bool,

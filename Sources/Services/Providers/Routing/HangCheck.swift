@@ -2,7 +2,8 @@ import Synchronization
 
 /// Finds out with a probe whether a late call's provider hangs, or only needs long for this request.
 ///
-/// A second call beside a slow one is a hedge, which needs an allowance. Beside a hanging one it is a failover.
+/// A second call beside a slow one is a hedge, which needs an allowance. Beside a hanging one it is a failover. A full
+/// server that queues the probe looks like a hanging one until it responds; see ``HedgeAllowance/allowsFailover``.
 final class HangCheck: Sendable {
     /// A healthy model responds to a probe sooner.
     private static let longestProbe = Duration.seconds(10)

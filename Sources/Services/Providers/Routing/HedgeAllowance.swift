@@ -1,11 +1,23 @@
 /// Second calls for the sake of speed cost money and load: they may be a fixed share of all requests.
 struct HedgeAllowance: Sendable {
     private var hundredths = 0
+    /// What failovers have cost whose first call was only slow. New requests repay it before they add to the allowance.
+    private var debt = 0
 
     /// Saved up in quiet times, for the moment in which a provider begins to hang.
     private static let most = 20 * 100
 
-    mutating func requestBegan(percent: Int) { hundredths = percent == 0 ? 0 : min(hundredths + percent, Self.most) }
+    mutating func requestBegan(percent: Int) {
+        let repaid = min(debt, percent)
+        debt -= repaid
+        hundredths = percent == 0 ? 0 : min(hundredths + percent - repaid, Self.most)
+    }
+
+    /// Whether a request may leave a provider that seems to hang without using the allowance.
+    var allowsFailover: Bool { debt == 0 }
+
+    /// A call that seemed to hang has responded, so the second one was a hedge.
+    mutating func chargeNeedlessFailover() { debt += 100 }
 
     /// Whether there is enough for another one.
     var isLeft: Bool { hundredths >= 100 }

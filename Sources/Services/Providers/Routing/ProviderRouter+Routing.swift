@@ -9,6 +9,8 @@ struct RoutedCall: Sendable {
     /// What it may use, estimated.
     var estimate: TokenUsage
     var outputLimit = OutputLimit.unlimited
+    /// The most input tokens that a provider can count; nil if the input is plain text of the estimated length.
+    var inputLimit: (@Sendable (ProviderConfiguration) -> Int)?
     /// Supplies the affinity if the options have none.
     var conversation: [ChatMessage] = []
     var prompt: UsageHistory.Prompt?
@@ -58,7 +60,8 @@ extension ProviderRouter {
                 let id = candidates[position].id
                 let isAlone = asked.isEmpty
                 if hangCheck?.asked !== asked.last { hangCheck = nil }
-                let needsAllowance = !isAlone && hangCheck?.isConfirmed != true
+                let leavesHangingCall = hangCheck?.isConfirmed == true && state.withLock { $0.hedges.allowsFailover }
+                let needsAllowance = !isAlone && !leavesHangingCall
                 if needsAllowance, !state.withLock({ isHedge ? $0.hedges.isLeft : $0.hedges.allowsTakeover }) {
                     if !isHedge, hangCheck == nil, settings.hedgePercent > 0 {
                         hangCheck = asked.last.map { HangCheck($0, router: self, until: call.end) }
@@ -103,6 +106,9 @@ extension ProviderRouter {
                         state.withLock { $0.hedges.spend() }
                         hooks.observe(.hedge)
                     }
+                    if leavesHangingCall, let hanging = asked.last {
+                        hanging.isPresumedHanging.store(true, ordering: .relaxed)
+                    }
                     let this = AskedProvider(
                         position: position, provider: provider, pass: pass,
                         hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime,
@@ -114,6 +120,9 @@ extension ProviderRouter {
                         }
                         if case .failure(let failure) = answer.result {
                             answer.result = .failure(await self.verified(failure, of: this, until: requestEnd))
+                        } else if this.isPresumedHanging.load(ordering: .relaxed) {
+                            self.state.withLock { $0.hedges.chargeNeedlessFailover() }
+                            self.hooks.observe(.hedge)
                         }
                         return Answered(asked: this, answer: answer)
                     }

@@ -111,6 +111,37 @@ struct RouterTimeTests {
         }
     }
 
+    @Test("failovers from a full provider that then responds count as hedges, and no more follow")
+    func fullProvider() async throws {
+        let isFull = Mutex(true)
+        let first = try LoopbackServer { connection, request in
+            if request.text.contains("Say ok.") { return .close }
+            while isFull.withLock({ $0 }) { usleep(1_000) }
+            try connection.respond(200, openAIAnswer)
+            return .keep
+        }
+        let second = try answering()
+        defer { for server in [first, second] { server.stop() } }
+        var hurried = RoutingOptions(account: account)
+        hurried.retryTime = .milliseconds(50)
+        let options = hurried
+        try await withRouter([settings("a", at: first), settings("b", at: second)]) { router in
+            let early = (0..<5).map { _ in Task { try await router.complete(question, options) } }
+            for call in early { _ = try await call.value }
+            isFull.withLock { $0 = false }
+            while router.overview[0].own.completed < 5 { try await Task.sleep(for: .milliseconds(5)) }
+
+            isFull.withLock { $0 = true }
+            let later = (0..<5).map { _ in Task { try await router.complete(question, options) } }
+            try await Task.sleep(for: .seconds(2))
+            isFull.withLock { $0 = false }
+            for call in later {
+                let answer = try await call.value
+                #expect(answer.attempts.count == 1)
+            }
+        }
+    }
+
     @Test("who gives a provider little time does not close it to those who have more")
     func shortBudget() async throws {
         let server = try LoopbackServer { connection, _ in
