@@ -3,6 +3,7 @@
 import copy
 import json
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import urlencode
 
@@ -103,6 +104,7 @@ class MockProviders(ThreadingHTTPServer):
     def setting(self):
         common = {"dialect": "openai", "base_url": f"http://127.0.0.1:{self.server_port}/v1", **PRICES}
         first = {"id": "first", "tier": 1, "model": "large-1", "embedding_model": "vectors", **common}
+        first["allow_parameters"] = ["web_search_options", "cached_content"]
         return json.dumps([first, {"id": "second", "tier": 2, "model": "small-1", **common}])
 
 
@@ -123,7 +125,11 @@ class Handler(BaseHTTPRequestHandler):
             self.server.released.wait()
         field = "delta" if request.get("stream") else "message"
         choice = {"index": 0, field: {"role": "assistant", "content": "ok"}, "finish_reason": "stop"}
-        body = json.dumps({"choices": [choice], "usage": USAGE})
+        usage = USAGE
+        if text == "long input":
+            usage = {**USAGE, "prompt_tokens": 30_000}
+            time.sleep(0.5)
+        body = json.dumps({"choices": [choice], "usage": usage})
         if request.get("stream"):
             return self.respond(f"data: {body}\n\ndata: [DONE]\n\n", "text/event-stream")
         return self.respond(body)

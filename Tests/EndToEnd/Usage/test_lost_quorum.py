@@ -21,6 +21,12 @@ def saved_costs(cluster, node, task):
     return sum(file.read_bytes().count(task.encode()) for file in files)
 
 
+def saved_spending(cluster, node, key):
+    """The bytes that follow the key's ID, which start with its amount."""
+    files = (cluster.data / "nodes" / node).rglob("spending/pending")
+    return b"".join(file.read_bytes().partition(key.id.encode())[2][:5] for file in files)
+
+
 @contextlib.contextmanager
 def alone(cluster, node, final_signal=None):
     """With a signal, the node stops before the others are back, and then starts again."""
@@ -50,7 +56,7 @@ def test_a_node_without_a_quorum_spends_its_share_of_a_budget_and_no_more(cluste
     assert key.chat().status == 200
 
 
-def test_a_dead_node_s_enlarged_share_is_kept_until_it_is_back(cluster, key):
+def test_a_dead_node_s_share_is_kept_until_it_has_reported_its_interrupted_calls(cluster, key):
     providers = cluster.providers
     providers.released.clear()
     key.limit(daily_usd=8 * COST)
@@ -59,8 +65,10 @@ def test_a_dead_node_s_enlarged_share_is_kept_until_it_is_back(cluster, key):
         try:
             for _ in range(2):
                 providers.held.clear()
+                before = saved_spending(cluster, dead, key)
                 pool.submit(key.chat, text="hold", node=dead, max_tokens=3000)
                 assert providers.held.wait(60)
+                eventually(lambda before=before: saved_spending(cluster, dead, key) != before, "the saved spending")
             catch_up(cluster)
             cluster.stop(dead, signal.SIGKILL)
         finally:
@@ -74,7 +82,9 @@ def test_a_dead_node_s_enlarged_share_is_kept_until_it_is_back(cluster, key):
         cluster.up()
     while (reply := key.chat(node=other)).status == 200:
         served += 1
-    assert served == 8 and "insufficient_quota" in reply.text
+    assert "insufficient_quota" in reply.text
+    key.await_spending((served + 6) * COST)
+    assert served <= 5
 
 
 @pytest.mark.parametrize("final_signal", [None, signal.SIGKILL, signal.SIGTERM])

@@ -18,6 +18,7 @@ public final class Cluster: Sendable {
     let waiters: TaskWaiters
     let sessionGate: SessionGate
     let pendingCosts: PendingCosts
+    let pendingSpending: PendingSpending
     let pace = DutyPace()
     let contact = LeaderContact()
     let hashes: Mutex<HashExchange>
@@ -136,6 +137,7 @@ public final class Cluster: Sendable {
         sessionGate = SessionGate(limits: configuration.server.limits)
         pendingCosts = PendingCosts(
             dataDirectory: configuration.server.folder, boot: server.identity.boot.rawValue, logger: logger)
+        pendingSpending = PendingSpending(dataDirectory: configuration.server.folder, logger: logger)
         let session = Envelope.Session(node: server.identity.node, boot: server.identity.boot)
         machine.session = session
         _ = observers.add { waiters.notify($0) }

@@ -63,10 +63,14 @@ extension RecordedBreakerPolicy {
 
 extension SpendingReported {
     init(_ report: SpendingReport, in state: ClusterState, at now: WallTime) {
-        self.init()
         let month = report.tenant.hasSuffix(Quota.tenantSuffix) ? state.spendingMonth(at: now) : nil
+        self.init(report.spending, in: month)
         number = report.number
-        spending = report.spending.map { principal, spent in
+    }
+
+    init(_ amounts: [String: Providers.Spending], in month: CalendarMonth? = nil) {
+        self.init()
+        spending = amounts.map { principal, spent in
             .with {
                 $0.principal = month?.row(of: principal) ?? principal
                 $0.microUsd = UInt64(max(0, spent.cost.amount))

@@ -66,6 +66,7 @@ public final class ProviderAgreement: Sendable {
                     }
                 }, observe: observe), logger: logger)
         budgets = BudgetAgreement(router: router, cluster: cluster, logger: logger, wakeUps: wakeUps, wake: wake)
+        budgets.recoverSpending()
     }
 
     public func start() {

@@ -17,10 +17,18 @@ struct BudgetAgreement: Sendable {
     let wakeUps: AsyncStream<Void>
     let wake: AsyncStream<Void>.Continuation
 
+    /// Call this before the router serves a request.
+    func recoverSpending() {
+        router.recover(cluster.pendingSpending.recovered, accountsPerReport: Self.accountsPerReport)
+    }
+
     /// Runs until it is cancelled.
     func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { await write() }
+            group.addTask {
+                while (try? await Task.sleep(for: Self.tick)) != nil { await saveSpending() }
+            }
             // This goes on while a write waits for a quorum.
             while (try? await Task.sleep(for: Self.tick)) != nil {
                 router.admitWaitingCalls()
@@ -68,6 +76,14 @@ struct BudgetAgreement: Sendable {
 
     /// Reports the last spending, and returns the shares that no call uses. Call this after `run` has returned.
     func stop() async {
+        await saveSpending()
+        await handOver()
+        await saveSpending()
+    }
+
+    private func saveSpending() async { await cluster.pendingSpending.save(router.spendingAtRisk) }
+
+    private func handOver() async {
         // The first round may only repeat earlier reports.
         guard await reportSpending(), await reportSpending() else { return }
         for change in router.surrenderBudgets() {

@@ -61,7 +61,9 @@ struct AttemptFunding {
         if isPayerLimited {
             do throws(RoutingError) {
                 grant.reservation = try await router.reserve(
-                    Spending(worstUsage, cost: grant.worstCost), for: options.account, since: call.end - options.budget,
+                    Spending(worstUsage, cost: grant.worstCost),
+                    expected: Spending(call.estimate, cost: min(grant.expectedCost, grant.worstCost)),
+                    for: options.account, since: call.end - options.budget,
                     until: running.isEmpty ? call.end - options.budget * Self.timeKeptForCall : nil)
             } catch {
                 return .refused(error)

@@ -32,6 +32,8 @@ extension BudgetKeeper {
     mutating func plan(_ context: Context) -> BudgetPlan {
         var plan = BudgetPlan()
         guard context.log.lastReport != nil else { return plan }
+        // The shares of the previous boot cover its spending until the log has it.
+        guard !ledger.hasRecoveredReports else { return BudgetPlan(isReportUrgent: true) }
         proposed = [:]
         let waiting = waitingAmounts(context)
         for id in Set(context.log.budgetsWithShares).union(activities.keys) {

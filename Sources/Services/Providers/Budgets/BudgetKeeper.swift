@@ -2,6 +2,8 @@
 struct CallReservation: Sendable {
     let payer: Payer
     let worstCase: Spending
+    /// What the budgets count if the node crashes during the call.
+    let expected: Spending
 }
 
 /// Decides which calls of this node fit into their budgets. A value without I/O or a clock.
@@ -57,7 +59,7 @@ struct BudgetKeeper: Sendable {
         }
         if let throttled { return .refused(throttled) }
         if let blocking { return .blocked(by: blocking) }
-        ledger.reserve(call.worstCase, for: call.payer)
+        ledger.reserve(call)
         return .admitted
     }
 

@@ -7,10 +7,10 @@ extension ProviderRouter {
     ///   - since: the start of the request, which is its place in the queue.
     ///   - deadline: the end of the wait for other reservations; nil does not wait.
     func reserve(
-        _ worstCase: Spending, for account: SpendingAccount, since: ContinuousClock.Instant,
+        _ worstCase: Spending, expected: Spending, for account: SpendingAccount, since: ContinuousClock.Instant,
         until deadline: ContinuousClock.Instant?
     ) async throws(RoutingError) -> CallReservation {
-        let call = CallReservation(payer: Payer(account), worstCase: worstCase)
+        let call = CallReservation(payer: Payer(account), worstCase: worstCase, expected: expected)
         let verdict = withBudgets { keeper, context in
             // The limits may have changed since the request began.
             let quotas = account.quotas.map { context.log.refreshed($0, tenant: account.tenant) }
@@ -48,7 +48,7 @@ extension ProviderRouter {
     func release(_ reservation: CallReservation?) {
         guard let reservation else { return }
         let isAwaited = state.withLock { state in
-            state.budgets.ledger.release(reservation.worstCase, of: reservation.payer)
+            state.budgets.ledger.release(reservation)
             return !state.budgets.queues.isEmpty
         }
         guard isAwaited else { return }
@@ -77,6 +77,19 @@ extension ProviderRouter {
 
     /// For a node that stops: the changes that return its unused shares.
     public func surrenderBudgets() -> [BudgetShares] { withBudgets { $0.surrender($1) } }
+
+    /// What the log would lack if this node crashed now. It is empty while no budget is in use.
+    public var spendingAtRisk: SpendingByTenant {
+        state.withLock { state in
+            let isNeeded = !state.budgets.activities.isEmpty || state.budgets.ledger.hasRecoveredReports
+            return isNeeded ? state.budgets.ledger.atRisk : [:]
+        }
+    }
+
+    /// Counts and reports the last ``spendingAtRisk`` of the previous boot. Call this before the first request.
+    public func recover(_ spending: SpendingByTenant, accountsPerReport: Int) {
+        state.withLock { $0.budgets.ledger.recover(spending, accountsPerReport: accountsPerReport) }
+    }
 
     /// Call this about once a second with all quotas, so that tokens used on other nodes count from when they were used.
     public func sampleTokens(of quotas: [Quota], tenant: String) {

@@ -27,13 +27,14 @@ enum OutputLimit: Sendable {
 }
 
 extension TokenUsage {
-    /// What a provider adds to a prompt for roles and separators.
-    private static let framingTokens = 16
+    /// What a provider adds to a message for roles and separators.
+    fileprivate static let framingTokens = 16
 
-    /// The most that a call with this estimate uses. The margin on the input covers dense text or a cache write.
-    func worstCase(output: Int) -> TokenUsage {
-        let dense = input * ChatRequest.bytesPerToken / ChatRequest.bytesPerDenseToken
-        var worst = TokenUsage(input: dense + Self.framingTokens, output: output)
+    /// The most that a call with this estimate uses.
+    /// - Parameter inputLimit: nil for plain text, which has at most one token per byte.
+    func worstCase(inputLimit: Int? = nil, output: Int) -> TokenUsage {
+        var worst = TokenUsage(
+            input: inputLimit ?? input * ChatRequest.bytesPerToken + Self.framingTokens, output: output)
         worst.tier = tier
         return worst
     }
@@ -41,11 +42,38 @@ extension TokenUsage {
 
 extension RoutedCall {
     func worstCase(at provider: ProviderConfiguration) -> TokenUsage {
-        estimate.worstCase(output: kind == .embeddings ? 0 : outputLimit.tokens(at: provider))
+        estimate.worstCase(
+            inputLimit: inputLimit?(provider), output: kind == .embeddings ? 0 : outputLimit.tokens(at: provider))
     }
 }
 
 extension ChatRequest {
+    /// Assumed for a model that declares no context size.
+    private static let longestContext = 1_000_000
+    /// Some small models count this much for an image, so that it costs what it does at a large one.
+    private static let mostTokensPerImage = 50_000
+    /// The instructions that a vendor adds to a request with tools.
+    private static let toolInstructionTokens = 2_000
+    /// A vendor's own tools run in a loop, and each round reads the context again.
+    private static let vendorToolRounds = 10
+
+    /// The most input tokens that the provider can count. The size of a document says nothing about its tokens.
+    func inputLimit(at provider: ProviderConfiguration) -> Int {
+        let context = provider.contextTokens ?? Self.longestContext
+        if let original {
+            let policy = ForwardingPolicy(provider)
+            if policy.forwardsVendorTools(of: original) { return context * Self.vendorToolRounds }
+            if policy.forwardsStoredInput(of: original) { return context }
+        }
+        let images = images
+        guard fileCount == images.count else { return context }
+        // A forwarded request also has blocks that no message represents, such as encrypted reasoning.
+        let forwardedBytes = images.reduce(original?.source.count ?? 0) { $0 - $1.url.utf8.count }
+        let text = max(promptBytes + messages.count * TokenUsage.framingTokens, forwardedBytes)
+        let hasTools = !tools.isEmpty || original?.body["tools"] != nil
+        return min(context, text + images.count * Self.mostTokensPerImage + (hasTools ? Self.toolInstructionTokens : 0))
+    }
+
     /// The service tier that the client asks for, if it costs more. A provider may ignore the request for a discount.
     var requestedTier: ServiceTier? {
         guard let body = original?.body else { return nil }

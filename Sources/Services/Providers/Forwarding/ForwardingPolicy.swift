@@ -3,7 +3,7 @@ import JSON
 /// What a forwarded request may contain. All callers share the provider's key, so they must not reach each other's
 /// stored objects, or change the model, the price or the retention of data, unless the operator allows it.
 struct ForwardingPolicy {
-    private static let restrictedParameters: Set<String> = [
+    private static let restrictedParameters = vendorToolParameters.union([
         // The price.
         "access_programs", "best_of", "billing_policy", "fallback_credit_token", "inference_geo", "max_new_tokens",
         "n_predict", "priority", "prompt_cache_options.ttl", "reasoning.mode", "service_tier", "speed",
@@ -16,11 +16,16 @@ struct ForwardingPolicy {
         "cached_content", "container", "conversation", "diagnostics", "id_slot", "item_reference",
         "previous_response_id", "prompt", "prompt_cache_retention", "storage_routing", "store", "thread",
         "user_profile_id", "workspace_id", "background_options", "prompt_cache_options.comparison_response_id",
-        // Tools that the vendor runs.
+    ])
+    private static let vendorToolParameters: Set<String> = [
         "compound_custom", "data_sources", "enable_search", "mcp_servers", "multi_agent", "plugins",
-        "search_parameters",
-        "search_settings", "web_search_options",
+        "search_parameters", "search_settings", "web_search_options",
     ]
+    /// With these, the vendor adds something that it has stored to the prompt.
+    private static let storedInputParameters = storedObjectFields.union([
+        "audio.id", "cached_content", "conversation", "item_reference", "preset", "previous_response_id", "prompt",
+        "thread",
+    ])
     private static let storedObjectFields: Set<String> = [
         "container_id", "file_id", "file_ids", "skill_id", "vector_store_ids", "video_id",
     ]
@@ -40,7 +45,7 @@ struct ForwardingPolicy {
         }
     }
 
-    private let allowed: Set<String>
+    private var allowed: Set<String>
     private(set) var dropped: [String] = []
     /// Whether the request has an image or another file, which cannot be redacted.
     private(set) var hasOpaqueContent = false
@@ -52,6 +57,29 @@ struct ForwardingPolicy {
     func permits(_ name: String) -> Bool {
         if name == "prompt_cache_breakpoint.ttl", allowed.contains("prompt_cache_options.ttl") { return true }
         return !Self.restrictedParameters.contains(name) || allowed.contains(name)
+    }
+
+    func forwardsVendorTools(of request: OriginalRequest) -> Bool {
+        isAnyUsed(of: allowed.filter { $0.hasPrefix("tools.") || Self.vendorToolParameters.contains($0) }, by: request)
+    }
+
+    func forwardsStoredInput(of request: OriginalRequest) -> Bool {
+        isAnyUsed(of: allowed.intersection(Self.storedInputParameters), by: request)
+    }
+
+    /// Whether the request would lose something, or be refused, without these permissions.
+    private func isAnyUsed(of permissions: Set<String>, by request: OriginalRequest) -> Bool {
+        guard !permissions.isEmpty else { return false }
+        var stricter = self
+        stricter.allowed.subtract(permissions)
+        return stricter.droppedParameters(of: request) != droppedParameters(of: request)
+    }
+
+    /// Nil if the request is refused.
+    private func droppedParameters(of request: OriginalRequest) -> [String]? {
+        var policy = self
+        var request = request
+        return (try? policy.apply(to: &request)).map { policy.dropped }
     }
 
     /// Returns the parameters of a translation without their restricted members.

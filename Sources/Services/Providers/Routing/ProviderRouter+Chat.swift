@@ -81,6 +81,7 @@ extension ProviderRouter {
         // The stream may last for minutes, so it keeps no reference to the prompt.
         var streamed = call
         streamed.conversation = []
+        streamed.inputLimit = nil
         return RoutedStream(
             provider: won.provider.id, model: won.provider.model, attempts: won.attempts,
             changes: won.changes, estimatedInput: call.estimate.input, stream: won.value
@@ -128,6 +129,7 @@ extension ProviderRouter {
         var call = RoutedCall(options: options, kind: kind, estimate: estimatedUsage(of: request))
         call.conversation = request.messages
         call.prompt = UsageHistory.Prompt(request.messages, estimatedTokens: call.estimate.input)
+        call.inputLimit = { request.inputLimit(at: $0) }
         call.outputLimit = OutputLimit(request)
         call.mayReason = request.effort != .off
         guard request.fileCount > 0 else { return call }

@@ -41,7 +41,8 @@ extension ProviderRouter {
             if !account.quotas.isEmpty {
                 let worst = call.worstCase(at: provider)
                 let spending = Spending(worst, cost: provider.price(of: call.kind).cost(of: worst))
-                reserved = try await reserve(spending, for: account, since: .now, until: .now + time)
+                reserved = try await reserve(
+                    spending, expected: spending, for: account, since: .now, until: .now + time)
             }
         } catch {
             if case .quota(let refusal) = error { return CheckResult(status: .failed, detail: refusal.message) }

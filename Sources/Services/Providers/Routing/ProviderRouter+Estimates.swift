@@ -13,7 +13,8 @@ extension ProviderRouter {
         let usage = estimatedUsage(of: request)
         return providers(allowedBy: options).map { provider in
             let price = provider.price(of: .unary)
-            let longest = usage.worstCase(output: OutputLimit(request).tokens(at: provider))
+            let longest = usage.worstCase(
+                inputLimit: request.inputLimit(at: provider), output: OutputLimit(request).tokens(at: provider))
             return CostEstimate(expected: price.cost(of: usage), worstCase: price.cost(of: longest))
         }
     }

@@ -40,22 +40,33 @@ public struct SpendingReport: Sendable, Hashable {
     public var spending: [String: Spending]
 }
 
+/// By tenant and principal, as the log counts it.
+public typealias SpendingByTenant = [String: [String: Spending]]
+
 /// What has been spent through this node and is not in the log yet, and what requests under way will have spent.
 struct SpendingLedger: Sendable {
     /// By estimate. Those who have none are left out.
     private var reserved: [Payer: Spending] = [:]
+    private var expected: [Payer: Spending] = [:]
     private var pending: [Payer: Spending] = [:]
     /// The oldest first.
     private var reports: [SpendingReport] = []
     private var reportCount: UInt64 = 0
+    private var lastRecoveredReport: UInt64 = 0
 
     mutating func book(_ spending: Spending, to payer: Payer) { pending[payer, default: Spending()].add(spending) }
 
-    mutating func reserve(_ estimate: Spending, for payer: Payer) { reserved[payer, default: Spending()].add(estimate) }
+    mutating func reserve(_ call: CallReservation) {
+        reserved[call.payer, default: Spending()].add(call.worstCase)
+        expected[call.payer, default: Spending()].add(call.expected)
+    }
 
-    mutating func release(_ estimate: Spending, of payer: Payer) {
-        reserved[payer]?.subtract(estimate)
-        if reserved[payer]?.calls == 0 { reserved[payer] = nil }
+    mutating func release(_ call: CallReservation) {
+        reserved[call.payer]?.subtract(call.worstCase)
+        expected[call.payer]?.subtract(call.expected)
+        guard reserved[call.payer]?.calls == 0 else { return }
+        reserved[call.payer] = nil
+        expected[call.payer] = nil
     }
 
     /// What a counter of the log lacks so far.
@@ -82,13 +93,43 @@ struct SpendingLedger: Sendable {
     /// What is to be written to the log, in this order. It counts as pending until `settle`, and comes again until then.
     mutating func report(accountsPerReport: Int) -> [SpendingReport] {
         guard reports.isEmpty else { return reports }
-        var tenants: [String: [String: Spending]] = [:]
-        for (payer, amount) in pending {
+        appendReports(of: Self.byCounter(pending), accountsPerReport: accountsPerReport)
+        pending = [:]
+        return reports
+    }
+
+    /// The unreported spending, and the expected cost of the running calls.
+    var atRisk: SpendingByTenant {
+        var payers = pending
+        for (payer, amount) in expected { payers[payer, default: Spending()].add(amount) }
+        var tenants = Self.byCounter(payers)
+        for report in reports {
+            for (name, amount) in report.spending {
+                tenants[report.tenant, default: [:]][name, default: Spending()].add(amount)
+            }
+        }
+        return tenants
+    }
+
+    mutating func recover(_ spending: SpendingByTenant, accountsPerReport: Int) {
+        appendReports(of: spending, accountsPerReport: accountsPerReport)
+        lastRecoveredReport = reportCount
+    }
+
+    var hasRecoveredReports: Bool { reports.contains { $0.number <= lastRecoveredReport } }
+
+    private static func byCounter(_ payers: [Payer: Spending]) -> SpendingByTenant {
+        var tenants: SpendingByTenant = [:]
+        for (payer, amount) in payers {
             for counter in payer.counters {
                 guard let name = counter.name else { continue }
                 tenants[payer.tenant + counter.tenantSuffix, default: [:]][name, default: Spending()].add(amount)
             }
         }
+        return tenants
+    }
+
+    private mutating func appendReports(of tenants: SpendingByTenant, accountsPerReport: Int) {
         for (tenant, amounts) in tenants {
             let accounts = amounts.map { ($0.key, $0.value) }
             for start in stride(from: 0, to: accounts.count, by: accountsPerReport) {
@@ -97,8 +138,6 @@ struct SpendingLedger: Sendable {
                 reports.append(SpendingReport(number: reportCount, tenant: tenant, spending: spending))
             }
         }
-        pending = [:]
-        return reports
     }
 
     /// The log has this report.

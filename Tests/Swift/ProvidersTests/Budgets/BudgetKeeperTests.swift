@@ -36,6 +36,18 @@ struct BudgetKeeperTests {
         }
     }
 
+    @Test("a budget holds while nodes crash with running calls", arguments: 0..<20)
+    func crashes(seed: Int) {
+        var world = BudgetSimulation(seed: UInt64(seed))
+        for round in 0..<12 {
+            for _ in 0..<40 { world.submit(worstCase: limit / 100, at: round % 3) }
+            for number in 0..<150 { world.step(at: number % 3) }
+            world.crashAndRestart(round % 3)
+        }
+        let spent = world.spent
+        #expect(spent > limit / 2 && spent <= limit + 3 * limit / 100)
+    }
+
     @Test("two nodes spend the whole budget while the third is down", arguments: 0..<8)
     func deadNode(seed: Int) {
         var world = BudgetSimulation(seed: UInt64(seed))
@@ -71,7 +83,7 @@ struct BudgetKeeperTests {
     @Test("a payer's queue is bounded")
     func fullQueue() {
         var keeper = BudgetKeeper(node: 0)
-        let call = CallReservation(payer: BudgetSimulation.payer, worstCase: Spending())
+        let call = CallReservation(payer: BudgetSimulation.payer, worstCase: Spending(), expected: Spending())
         let waiter = BudgetKeeper.Waiter(call: call, quotas: [], since: .now, resume: { _ in })
         let tickets = (0...BudgetKeeper.waitersPerPayer).compactMap { _ in keeper.enqueue(waiter) }
         #expect(tickets.count == BudgetKeeper.waitersPerPayer)

@@ -27,7 +27,8 @@ struct BudgetSimulation {
     var isIdle: Bool { nodes.allSatisfy { $0.running.isEmpty && $0.keeper.queues.isEmpty } }
 
     mutating func submit(worstCase: Int64, at node: Int) {
-        let call = CallReservation(payer: Self.payer, worstCase: Self.spending(worstCase))
+        let spending = Self.spending(worstCase)
+        let call = CallReservation(payer: Self.payer, worstCase: spending, expected: spending)
         _ = nodes[node].keeper.enqueue(BudgetKeeper.Waiter(call: call, quotas: [], since: now, resume: { _ in }))
         decide(at: node)
     }
@@ -37,7 +38,21 @@ struct BudgetSimulation {
         spent += cost
         largestCall = max(largestCall, cost)
         nodes[node].keeper.ledger.book(Self.spending(cost), to: call.payer)
-        nodes[node].keeper.ledger.release(call.worstCase, of: call.payer)
+        nodes[node].keeper.ledger.release(call)
+    }
+
+    /// The vendor bills the running calls in full.
+    mutating func crashAndRestart(_ node: Int) {
+        for call in nodes[node].running {
+            spent += call.worstCase.cost.amount
+            largestCall = max(largestCall, call.worstCase.cost.amount)
+        }
+        var log = states[states.count - 1]
+        log.reports[UInt64(node)] = nil
+        states.append(log)
+        var keeper = BudgetKeeper(node: UInt64(node))
+        keeper.ledger.recover(nodes[node].keeper.ledger.atRisk, accountsPerReport: 1)
+        nodes[node] = Node(keeper: keeper, applied: states.count - 1)
     }
 
     /// One random event on a node.
