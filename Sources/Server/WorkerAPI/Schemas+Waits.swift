@@ -35,7 +35,10 @@ extension Schemas {
         ])
 
     private static let awaitedApproval: JSONValue = object(
-        ["name": checkpointName, "subject": text(1...Limits.version1.messageBytes), "details": ["type": "object"]],
+        [
+            "name": checkpointName, "subject": text(1...Limits.version1.messageBytes), "details": ["type": "object"],
+            "public": boolean,
+        ],
         required: ["name"], isClosed: true)
 
     private static let waitOutcome: JSONValue = nullable(

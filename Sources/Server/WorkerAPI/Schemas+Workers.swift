@@ -185,6 +185,7 @@ extension Schemas {
                 [
                     "name": checkpointName, "subject": text(1...Limits.version1.messageBytes),
                     "details": ["type": "object"], "timeout_seconds": waitSeconds, "return_rejection": boolean,
+                    "public": boolean,
                 ],
                 required: ["name"], isClosed: true),
             "release": ["const": true], "wait": boundedList(of: checkpointName, 1...Limits.version1.waitsPerSuspension),

@@ -137,6 +137,8 @@ extension ClusterState {
         case .documentsChanged(let command):
             let key = command.hasIdempotency ? command.idempotency : nil
             return once(under: key, making: command.changes.first?.id ?? "") { $0.apply(command) }
+        case .conversationTokenCreated(let command): return apply(command)
+        case .conversationTokensEnded(let command): return apply(command)
         case .taskDeleted(let command): return apply(command)
         case .conversationDeleted(let command): return apply(command)
         case .retentionAdvanced(let command): return apply(command)

@@ -95,6 +95,7 @@ extension ClusterState {
                 ofStep: step, key, &record, spec, subject: command.subject, request: (command.name, request.repeats))
             if let job, let asked = record.approvals.indices.last {
                 record.approvals[asked].returnsRejection = command.returnsRejection
+                record.approvals[asked].isPublic = command.isPublic
                 if command.timeoutMilliseconds > 0, tracksClock {
                     record.approvals[asked].countdown = countdown(milliseconds: command.timeoutMilliseconds)
                 } else if command.timeoutMilliseconds > 0 {

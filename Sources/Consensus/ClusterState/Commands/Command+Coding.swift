@@ -35,6 +35,7 @@ extension Command {
         case _ where body?.hasControlFields == true: ClusterState.agentControlSince
         case .conversationDeleted: ClusterState.conversationsSince
         case _ where body?.hasConversationFields == true: ClusterState.conversationsSince
+        case .conversationTokenCreated, .conversationTokensEnded: ClusterState.conversationsSince
         case .credentialPut(let command) where !command.spec.key.team.isEmpty: ClusterState.boundKeysSince
         case .heldTasksDecided(let command) where command.acceptsCallbacks: ClusterState.assigneesSince
         case .executeTask(let command) where command.archive.spec.isReassigned: ClusterState.assigneesSince
@@ -228,6 +229,8 @@ extension Command.OneOf_Body {
         case .executeTask(let command): command.archive.spec.isTurn
         case .agentDefined(let command): command.spec.isConversation || command.spec.idleSeconds > 0
         case .jobsClaimed(let command): command.supportsConversations
+        case .approvalRequested(let command): command.isPublic
+        case .waitRequested(let command): command.isPublic
         case .jobReported(let command): command.hasConversation
         default: false
         }

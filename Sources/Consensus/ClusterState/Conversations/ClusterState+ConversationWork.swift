@@ -42,6 +42,7 @@ extension ClusterState {
     /// Frees the name, drops the state and fences the running turn.
     private mutating func beginErasure(of conversation: ConversationRecord, by actor: String) {
         var conversation = conversation
+        endTokens(of: conversation.name, tenant: conversation.tenant)
         conversation.erasure.requestedBy = actor
         conversation.erasure.nextTurn = 1
         conversation.clearState()

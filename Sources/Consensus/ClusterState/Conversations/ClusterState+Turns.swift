@@ -42,6 +42,7 @@ extension ClusterState {
         turn.tenant = task.tenant
         turn.taskID = task.id
         turn.sender = sender
+        turn.isPublic = request.isPublic || request.token != 0
         turn.message = keep(request.message)
         turn.createdWall = entry.wallTime
         putTurn(turn, of: &conversation)

@@ -32,7 +32,7 @@ extension TaskSubmission {
     /// The checked task and message of a request's body.
     func turnSubmission(_ call: Call, to name: ConversationName) async throws(Problem) -> SubmitTask {
         let agent = try await conversationAgent(name.agent, call)
-        let known = ["value", "if_busy"] + Self.turnFields
+        let known = ["value", "if_busy", "public"] + Self.turnFields
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
         var request = try turnRequest(body, call)
         request.name = name
@@ -68,6 +68,10 @@ extension TaskSubmission {
         }
         var request = TurnRequest()
         request.message = Payload(bytes: call.body[value.range])
+        request.token = call.caller.conversationToken ?? 0
+        var fields = BodyFields(body)
+        request.isPublic = fields.flag("public") ?? false
+        try fields.check()
         if let choice = body["if_busy"] {
             guard let code = Self.busyPolicies[choice.stringValue ?? ""] else {
                 throw .invalid("if_busy", "must be queue, reject or interrupt")
@@ -77,7 +81,7 @@ extension TaskSubmission {
         return request
     }
 
-    private func conversationAgent(_ id: String, _ call: Call) async throws(Problem) -> AgentSpec {
+    package func conversationAgent(_ id: String, _ call: Call) async throws(Problem) -> AgentSpec {
         var state = cluster.state
         // Another node may have defined the agent a moment ago.
         if state.agent(tenant: call.tenant, id: id)?.record.spec.isConversation != true { state = try await newest() }

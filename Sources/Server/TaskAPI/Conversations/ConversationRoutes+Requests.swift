@@ -78,6 +78,8 @@ extension ConversationRoutes {
     }
 
     func delete(_ call: Call) async throws(Problem) -> Answer {
+        // A conversation can have tokens before its first message.
+        try await endTokens(of: authorizedName(call, for: [.deleteTasks]), call)
         let (conversation, state) = try await find(call, for: [.deleteTasks])
         var command = ConversationDeleted()
         command.incarnation = conversation.incarnation

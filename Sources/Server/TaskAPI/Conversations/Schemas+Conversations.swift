@@ -28,6 +28,7 @@ extension Schemas {
     private static var newTurn: JSONValue {
         var fields: [String: JSONValue] = [
             "value": anything, "if_busy": word(TaskSubmission.busyPolicies.keys.sorted()),
+            "public": ["type": "boolean", "description": "Conversation tokens may read the turn."],
         ]
         for (name, schema) in tasks where name == "NewTask" {
             for field in TaskSubmission.turnFields { fields[field] = schema["properties"]?[field] }
