@@ -80,10 +80,11 @@ def approval(
     subject: str | None,
     details: Mapping[str, object] | None,
     timeout: When | None,
+    is_public: bool,
     granted: Callable[[str, str], Value],
 ) -> Operation[Value]:
     """`granted` creates the result from the user and the reason."""
-    outcome = yield _WaitFor("approval", approval_conditions(name, subject, details or {}, timeout))
+    outcome = yield _WaitFor("approval", approval_conditions(name, subject, details or {}, timeout, is_public))
     if outcome["kind"] == "timeout":
         raise Rejected(name, None, "", timed_out=True)
     if not outcome["approved"]:
