@@ -63,6 +63,8 @@ class AsyncConversation:
 
     send = _awaitable(Conversation.send)
     ask = _awaitable(Conversation.ask)
+    token = _awaitable(Conversation.token)
+    revoke_tokens = _awaitable(Conversation.revoke_tokens)
     state = _awaitable(Conversation.state)
     history = _awaitable(Conversation.history)
     delete = _awaitable(Conversation.delete)

@@ -103,6 +103,11 @@ public nonisolated struct TurnRequest: Sendable {
   /// Clears the value of `message`. Subsequent reads from it will return its default value.
   public mutating func clearMessage() {self._message = nil}
 
+  /// The ID of the conversation token that sends it, or 0. Such a turn is always public.
+  public var token: UInt64 = 0
+
+  public var isPublic: Bool = false
+
   public var ifBusyCode: IfBusyCode = .queue
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -313,6 +318,9 @@ public nonisolated struct TurnRecord: Sendable {
 
   public var sender: String = String()
 
+  /// Conversation tokens may read it.
+  public var isPublic: Bool = false
+
   public var message: Payload {
     get {_message ?? Payload()}
     set {_message = newValue}
@@ -441,7 +449,7 @@ nonisolated extension ConversationName: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{2}E\u{3}token\0\u{3}is_public\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -452,6 +460,8 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._message) }()
       case 3: try { try decoder.decodeSingularEnumField(value: &self.ifBusyCode) }()
+      case 200: try { try decoder.decodeSingularFixed64Field(value: &self.token) }()
+      case 201: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
       default: break
       }
     }
@@ -471,12 +481,20 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.ifBusyCode != .queue {
       try visitor.visitSingularEnumField(value: self.ifBusyCode, fieldNumber: 3)
     }
+    if self.token != 0 {
+      try visitor.visitSingularFixed64Field(value: self.token, fieldNumber: 200)
+    }
+    if self.isPublic != false {
+      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 201)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: TurnRequest, rhs: TurnRequest) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs._message != rhs._message {return false}
+    if lhs.token != rhs.token {return false}
+    if lhs.isPublic != rhs.isPublic {return false}
     if lhs.ifBusyCode != rhs.ifBusyCode {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -800,7 +818,7 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{4}~\u{2}is_public\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -818,6 +836,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.endedWall) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.checkpoints) }()
       case 10: try { try decoder.decodeSingularUInt32Field(value: &self.omittedCheckpoints) }()
+      case 200: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
       default: break
       }
     }
@@ -858,6 +877,9 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.omittedCheckpoints != 0 {
       try visitor.visitSingularUInt32Field(value: self.omittedCheckpoints, fieldNumber: 10)
     }
+    if self.isPublic != false {
+      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 200)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -866,6 +888,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.tenant != rhs.tenant {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs.sender != rhs.sender {return false}
+    if lhs.isPublic != rhs.isPublic {return false}
     if lhs._message != rhs._message {return false}
     if lhs.createdWall != rhs.createdWall {return false}
     if lhs.statusCode != rhs.statusCode {return false}

@@ -749,6 +749,9 @@ public nonisolated struct ApprovalRequested: Sendable {
   /// A rejection offers the step again instead of failing it.
   public var returnsRejection: Bool = false
 
+  /// A conversation token may read and decide it (since 13).
+  public var isPublic: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -826,6 +829,12 @@ public nonisolated struct WaitRequested: @unchecked Sendable {
   public var hasDetails: Bool {_storage._details != nil}
   /// Clears the value of `details`. Subsequent reads from it will return its default value.
   public mutating func clearDetails() {_uniqueStorage()._details = nil}
+
+  /// A conversation token may read and decide it (since 13).
+  public var isPublic: Bool {
+    get {_storage._isPublic}
+    set {_uniqueStorage()._isPublic = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1964,7 +1973,7 @@ nonisolated extension ModelCaller: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}subject\0\u{1}details\0\u{3}timeout_milliseconds\0\u{3}returns_rejection\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}subject\0\u{1}details\0\u{3}timeout_milliseconds\0\u{3}returns_rejection\0\u{4}B\u{3}is_public\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1978,6 +1987,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
       case 4: try { try decoder.decodeSingularMessageField(value: &self._details) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.timeoutMilliseconds) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.returnsRejection) }()
+      case 200: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
       default: break
       }
     }
@@ -2006,6 +2016,9 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.returnsRejection != false {
       try visitor.visitSingularBoolField(value: self.returnsRejection, fieldNumber: 6)
     }
+    if self.isPublic != false {
+      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 200)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2016,6 +2029,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._details != rhs._details {return false}
     if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
     if lhs.returnsRejection != rhs.returnsRejection {return false}
+    if lhs.isPublic != rhs.isPublic {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2023,7 +2037,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WaitRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0\u{2}Y\u{2}subject\0\u{1}details\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0\u{2}Y\u{2}subject\0\u{1}details\0\u{4}'is_public\0")
 
   fileprivate class _StorageClass {
     var _holder: StepHolder? = nil
@@ -2035,6 +2049,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
     var _takesOutcome: Bool = false
     var _subject: String = String()
     var _details: Payload? = nil
+    var _isPublic: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2054,6 +2069,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       _takesOutcome = source._takesOutcome
       _subject = source._subject
       _details = source._details
+      _isPublic = source._isPublic
     }
   }
 
@@ -2081,6 +2097,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._takesOutcome) }()
         case 160: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
         case 161: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
         default: break
         }
       }
@@ -2120,6 +2137,9 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       try { if let v = _storage._details {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 161)
       } }()
+      if _storage._isPublic != false {
+        try visitor.visitSingularBoolField(value: _storage._isPublic, fieldNumber: 200)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2138,6 +2158,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         if _storage._takesOutcome != rhs_storage._takesOutcome {return false}
         if _storage._subject != rhs_storage._subject {return false}
         if _storage._details != rhs_storage._details {return false}
+        if _storage._isPublic != rhs_storage._isPublic {return false}
         return true
       }
       if !storagesAreEqual {return false}

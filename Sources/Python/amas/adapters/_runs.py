@@ -243,7 +243,10 @@ class Run:
         """Requests an approval. Returns the text for the model if it is rejected."""
         async with self.part_async(title) as name:
             try:
-                self.context.request_approval(name, f"Call {tool}", {"tool": tool, **details}, catch_rejection=True)
+                is_public = tool in self.context._public_tools.approved
+                self.context.request_approval(
+                    name, f"Call {tool}", {"tool": tool, **details}, catch_rejection=True, public=is_public
+                )
             except Rejected as rejection:
                 return rejection_text(rejection)
         return None

@@ -76,7 +76,9 @@ final class SocketGate: Sendable {
 
     /// Whether the client of an open socket may still do all that it could at first.
     func upholds(_ principal: Principal) -> Bool {
-        access.current(principal).map { principal.permissions.isSubset(of: $0.permissions) && principal.scope == $0.scope } ?? false
+        access.current(principal).map {
+            principal.permissions.isSubset(of: $0.permissions) && principal.scope == $0.scope
+        } ?? false
     }
 
     /// Who the client of an open socket is by a newer credential: the same user, who may do as much as before.
@@ -183,7 +185,16 @@ final class SocketGate: Sendable {
     func enter(_ principal: Principal, countedBy gauge: Gauge? = nil) throws(Problem) -> Place {
         // Callers are told apart as for the limits of their requests.
         let caller = RateKey.caller(principal, at: "")
-        if let refusal = clients.withLock({ $0.enter(caller) }) { throw problem(refusal) }
+        let limit = principal.conversationToken.map {
+            Int(cluster.state.conversationToken($0)?.spec.limits.connections ?? 0)
+        }
+        if let refusal = clients.withLock({ $0.enter(caller, tokenLimit: limit) }) {
+            var problem = problem(refusal)
+            if let limit, refusal == .callerFull {
+                problem.detail = "the conversation token already has \(limit) connections"
+            }
+            throw problem
+        }
         return Place(self, caller, gauge)
     }
 
