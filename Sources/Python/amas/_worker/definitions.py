@@ -64,7 +64,23 @@ def guarded(function: Callable[[Context], object], definition: Mapping[str, Any]
     def agent(context: Context) -> object:
         if problem := _mismatch(definition, context._lease.job, JOB_OPTIONS):
             raise NonRetryableError(f"{problem}, and resume the task")
-        context._public_tools = PublicTools(*(frozenset(definition.get(option, ())) for option in LOCAL_OPTIONS))
+        return function(context)
+
+    return with_public_tools(agent, definition)
+
+
+def with_public_tools(
+    function: Callable[[Context], object], definition: Mapping[str, Any]
+) -> Callable[[Context], object]:
+    if definition.keys().isdisjoint(LOCAL_OPTIONS):
+        return function
+    tools = PublicTools(
+        frozenset(definition.get("public_tools", ())), frozenset(definition.get("public_approvals", ()))
+    )
+
+    @functools.wraps(function)
+    def agent(context: Context) -> object:
+        context._public_tools = tools
         return function(context)
 
     return agent

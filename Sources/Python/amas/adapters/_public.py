@@ -11,7 +11,7 @@ from ._memory import CALL
 
 @contextlib.contextmanager
 def showing_tool(tool: str, arguments: object) -> Iterator[dict[str, Any]]:
-    """Use it inside the tool's checkpoint. Unless the block adds the members of `describe_call`, the call has failed."""
+    """Use it inside the tool's checkpoint. The call has failed unless the block adds `describe_call`'s members."""
     context = current()
     described: dict[str, Any] = {}
     if not context.is_public:

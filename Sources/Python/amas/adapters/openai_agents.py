@@ -32,8 +32,8 @@ with importing(PACKAGE):
     from ._memory import describe_call
     from ._openai_memory import ConversationSession
     from ._openai_sessions import DurableSession, watch_sessions
-    from ._recordings import Recording, items_before_failure_async, recordings_of
     from ._public import showing_tool
+    from ._recordings import Recording, items_before_failure_async, recordings_of
     from ._runs import Run, Unit, digest, label, refuse, wrap
     from ._shared_state import tool_step
 

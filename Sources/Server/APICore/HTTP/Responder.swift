@@ -116,17 +116,18 @@ struct Responder: RequestHandler {
                 .overloaded, "this node has reached its limit of \(limits.requestsInFlight) requests in flight")
         }
         try await identify(route, &call)
+        call.rate = context.rates.admit(call, to: route)
+        try requireRate(call)
         if call.principal?.conversationToken != nil {
             guard let handler = route.tokenHandler else {
-                // The audit chain then has one record for an address and second, as for any other stranger.
+                // The audit chain then has one record for an address and second, as for an unknown caller.
                 call.principal = nil
                 throw Problem(.forbidden, "a conversation token cannot use this operation")
             }
             route.handler = handler.handle
+        } else {
+            try requirePermission(route, call)
         }
-        call.rate = context.rates.admit(call, to: route)
-        try requireRate(call)
-        try requirePermission(route, call)
         try requireRepeatable(route, call)
         let query = (call.head.path ?? "").drop { $0 != "?" }.dropFirst()
         if !query.isEmpty {

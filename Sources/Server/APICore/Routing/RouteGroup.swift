@@ -23,7 +23,7 @@ extension RouteGroup {
     package var tokenHandlers: [TokenHandler] { [] }
 }
 
-/// Handles an operation for conversation tokens, which never reach a route's own handler.
+/// Handles an operation for conversation tokens, which never reach a route's own handler. It checks permissions itself.
 package struct TokenHandler: Sendable {
     let operation: String
     let handle: Route.Handler

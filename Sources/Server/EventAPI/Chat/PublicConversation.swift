@@ -136,8 +136,16 @@ struct PublicConversation: RequestHandler {
         var exchanges: [Exchange] = []
         var bytes = 0
         for turn in try await turns(before: end, limit: limit) where bytes < Self.pageBytes {
+            let reply: Reply
+            do throws(Problem) {
+                reply = try await self.reply(to: turn.key)
+            } catch {
+                // Its task may have been deleted meanwhile.
+                guard error.code == .notFound else { throw error }
+                continue
+            }
             let exchange = Exchange(
-                text: try await text(of: turn), sender: turn.record.publicSender, reply: try await reply(to: turn.key))
+                text: try await text(of: turn), sender: turn.record.publicSender, reply: reply)
             bytes += exchange.text.utf8.count + exchange.reply.byteCount
             exchanges.append(exchange)
         }
