@@ -1,6 +1,15 @@
 // Generated from /openapi.json by ./cluster/dashboard --types. Do not edit.
 
 export interface Schemas {
+  "AGUIRequest": {
+    "messages": Array<Record<string, unknown>>;
+    "resume"?: unknown;
+    "runId": string;
+    "threadId": string;
+  };
+  "AISDKRequest": {
+    "messages": Array<Record<string, unknown>>;
+  };
   "APIKey": {
     "created_at"?: string;
     "expires_at"?: string | null;
@@ -197,6 +206,9 @@ export interface Schemas {
       "prompt_tokens"?: number;
       "total_tokens"?: number;
     };
+  };
+  "ChatMessages": {
+    "messages": Array<Record<string, unknown>>;
   };
   "ChatRequest": {
     "audio"?: never | null;
@@ -491,6 +503,12 @@ export interface Schemas {
     "conversations": Array<Schemas["ConversationSummary"]>;
     "next_cursor": string | null;
   };
+  "ConversationName": {
+    "agent": string;
+    "key": string;
+    "team"?: string;
+    "user"?: string;
+  };
   "ConversationSummary": {
     "agent": string;
     "created_at": string;
@@ -501,6 +519,11 @@ export interface Schemas {
     "turns": number;
     "updated_at": string;
     "user": string | null;
+  };
+  "ConversationToken": {
+    "expires_at": string;
+    "sender": string;
+    "token": string;
   };
   "CreatedAPIKey": {
     "created_at"?: string;
@@ -879,6 +902,7 @@ export interface Schemas {
     "checkpoints": Record<string, unknown>;
     "conversation"?: {
       "key": string;
+      "public"?: boolean;
       "turn": number;
     };
     "created_by": string;
@@ -1180,6 +1204,19 @@ export interface Schemas {
     "team"?: string | null;
     "tools"?: Array<string>;
   };
+  "NewConversationToken": {
+    "agent": string;
+    "budget_usd"?: number;
+    "connections"?: number;
+    "key": string;
+    "message_bytes"?: number;
+    "messages"?: number;
+    "messages_per_minute"?: number;
+    "queued_turns"?: number;
+    "seconds"?: number;
+    "team"?: string;
+    "user"?: string;
+  };
   "NewFeedback": {
     "comment"?: string;
     "score": number;
@@ -1295,6 +1332,7 @@ export interface Schemas {
     "on_deadline"?: "fail" | "cancel";
     "parameters"?: Record<string, unknown>;
     "priority"?: number;
+    "public"?: boolean;
     "secret"?: string;
     "target"?: string | null;
     "title"?: string;
@@ -2447,6 +2485,7 @@ export interface Schemas {
     "approval"?: {
       "details"?: Record<string, unknown>;
       "name": string;
+      "public"?: boolean;
       "subject"?: string;
     };
     "call"?: string;
@@ -2815,6 +2854,32 @@ export interface Operations {
   "GET /api/v1/callback-keys": {
     "options": Record<string, unknown>;
     "response": Schemas["CallbackKeys"];
+  };
+  "GET /api/v1/chat/ag-ui/messages": {
+    "options": {
+      "query"?: {
+        "turns"?: number;
+        "before"?: string;
+      };
+    };
+    "response": Schemas["ChatMessages"];
+  };
+  "GET /api/v1/chat/ai-sdk/messages": {
+    "options": {
+      "query"?: {
+        "turns"?: number;
+        "before"?: string;
+      };
+    };
+    "response": Schemas["ChatMessages"];
+  };
+  "GET /api/v1/chat/ai-sdk/{chat_id}/stream": {
+    "options": {
+      "path": {
+        "chat_id": string | number;
+      };
+    };
+    "response": null;
   };
   "GET /api/v1/cluster": {
     "options": Record<string, unknown>;
@@ -3668,6 +3733,18 @@ export interface Operations {
     };
     "response": Schemas["CreatedAPIKey"];
   };
+  "POST /api/v1/auth/conversation-tokens": {
+    "options": {
+      "body": Schemas["NewConversationToken"];
+    };
+    "response": Schemas["ConversationToken"];
+  };
+  "POST /api/v1/auth/conversation-tokens/revoke": {
+    "options": {
+      "body": Schemas["ConversationName"];
+    };
+    "response": null;
+  };
   "POST /api/v1/auth/login": {
     "options": {
       "body": Schemas["Login"];
@@ -3715,6 +3792,22 @@ export interface Operations {
       "body"?: Schemas["Nothing"];
     };
     "response": Schemas["AutomationStatus"];
+  };
+  "POST /api/v1/chat/ag-ui": {
+    "options": {
+      "body": Schemas["AGUIRequest"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/chat/ai-sdk": {
+    "options": {
+      "body": Schemas["AISDKRequest"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/chat/stop": {
+    "options": Record<string, unknown>;
+    "response": null;
   };
   "POST /api/v1/cluster/graph/rebuild": {
     "options": {
