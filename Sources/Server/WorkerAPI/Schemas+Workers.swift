@@ -98,7 +98,7 @@ extension Schemas {
             ["name": string, "call": nullable(string), "sequence": integer],
             optional: [
                 "value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean,
-                "discarded": boolean,
+                "discarded": boolean, "follows_dropped_message": boolean,
             ]))
 
     static let notedParts = list(of: record(["name": string, "note": string]))

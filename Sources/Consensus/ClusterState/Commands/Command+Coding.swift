@@ -226,7 +226,9 @@ extension Command.OneOf_Body {
     fileprivate var hasConversationFields: Bool {
         switch self {
         case .submitTask(let command): command.hasTurn || command.spec.isTurn
-        case .executeTask(let command): command.archive.spec.isTurn
+        case .executeTask(let command): command.archive.spec.isTurn || command.archive.spec.lineage.hasConversation
+        case .childSpawned(let command): command.hasTurn || command.spec.isTurn
+        case .documentsChanged(let command): command.tasks.contains { $0.hasTurn || $0.spec.isTurn }
         case .agentDefined(let command): command.spec.isConversation || command.spec.idleSeconds > 0
         case .jobsClaimed(let command): command.supportsConversations
         case .approvalRequested(let command): command.isPublic
