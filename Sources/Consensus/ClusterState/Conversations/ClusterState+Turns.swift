@@ -183,7 +183,7 @@ extension ClusterState {
 extension TaskSpec {
     /// A turn is one step for a worker, and only its conversation decides when it starts.
     fileprivate var canBeTurn: Bool {
-        isTurn && steps.count == 1 && hasWorkerSteps && autoExecute && dependsOn.isEmpty && !hasLineage
+        isTurn && steps.count == 1 && hasWorkerSteps && autoExecute && dependsOn.isEmpty
     }
 }
 

@@ -174,10 +174,7 @@ extension ConversationRoutes {
                 throw .badRequest("user", "must be the name of a user")
             }
         }
-        for permission in permissions {
-            let request = ObjectAuthorizer.Request(permission, of: name.ownership, in: call.policyContext)
-            try await require(request, call, named: "conversation", missing: Self.missing)
-        }
+        try await submission.requireAccess(to: name, for: permissions, call)
         return name
     }
 }
