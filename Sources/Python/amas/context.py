@@ -90,7 +90,7 @@ class Context(Opaque):
 
     @property
     def sender(self) -> str:
-        """Who has sent the message. The cluster sets it, to `token:ID` for a conversation token."""
+        """Who has sent the message: a user's name, `rule:ID`, `task:ID` or `token:ID`. The cluster sets it."""
         return self._require_turn().sender
 
     @property
@@ -366,6 +366,16 @@ class Context(Opaque):
         **fields: object,
     ) -> Coroutine[Any, Any, str]:
         return self._operations.run_async(operations.spawn(task_type, parameters, detached, fields), _caller(1))
+
+    def send_to_conversation(self, value: object, **fields: object) -> str:
+        """In a descendant of a turn, sends a message to that conversation once, and returns the new turn's ID.
+
+        The turn is a detached child of this task.
+        """
+        return self._operations.run(operations.send_to_conversation(value, fields), _caller(1))
+
+    def asend_to_conversation(self, value: object, **fields: object) -> Coroutine[Any, Any, str]:
+        return self._operations.run_async(operations.send_to_conversation(value, fields), _caller(1))
 
     def cancel(self, child: str) -> None:
         """Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does."""

@@ -1,8 +1,10 @@
 """Each framework's memory in a conversation."""
 
+import asyncio
 import contextlib
 import json
 import operator
+import threading
 from typing import Annotated, TypedDict
 
 import agents
@@ -226,3 +228,36 @@ def test_threads_that_a_replay_would_lose_are_refused(converse):
     assert "read-only" in chat.send("step").error
     assert "checkpointer=True" in chat.send(True).error
     assert [chat.ask(None), chat.ask(None)] == [1, 2]
+
+
+@pytest.mark.parametrize("run", FRAMEWORKS)
+def test_a_tool_cannot_change_the_state_through_a_reference(converse, run):
+    def agent(ctx):
+        cart = ctx.state.setdefault("cart", [])
+        return run(ctx, lambda order: str(cart.append(order)))
+
+    assert "ctx.state is read-only" in converse(agent, interrupt=False).send(LOOK).error
+
+
+@pytest.mark.parametrize("run", FRAMEWORKS)
+def test_another_branch_can_change_the_state_while_a_tool_runs(converse, run):
+    barrier = threading.Barrier(2, timeout=TIMEOUT)
+
+    def effect(order):
+        barrier.wait()
+        barrier.wait()
+        return order
+
+    async def agent(ctx):
+        cart = ctx.state.setdefault("cart", [])
+
+        def change():
+            barrier.wait()
+            cart.append(1)
+            barrier.wait()
+
+        await asyncio.gather(asyncio.to_thread(change), run(ctx, effect))
+
+    chat = converse(agent, interrupt=False)
+    chat.ask(LOOK)
+    assert chat.state() == {"cart": [1]}

@@ -246,7 +246,9 @@ class Conversation:
 
     def delete(self) -> None:
         with self._cluster.changed:
-            for task in reversed(self._stored().turns):
+            tasks = list(reversed(self._stored().turns))
+            for task in tasks:
+                tasks.extend(child for child in task.children.values() if not child.turn)
                 if not task.finished_sequence:
                     self._cluster.finish(task, "cancelled", "the conversation was deleted")
             self._cluster.conversations.pop((self.agent, self.key), None)

@@ -42,8 +42,7 @@ package struct PolicyGate: Sendable {
 
 extension RequestHandler {
     /// For a permission that only some requests need.
-    package func require(_ permission: Permission, on id: String? = nil, for field: String, _ call: Call)
-        async throws(Problem)
+    package func require(_ permission: Permission, on id: String? = nil, for field: String, _ call: Call) async throws(Problem)
     {
         let held: [Permission] =
             try await policy?.permissions([permission], leftTo: call.caller, on: id, in: call.policyContext)
@@ -56,17 +55,16 @@ extension RequestHandler {
     /// Whether the caller may also do this with the task in the path, or still may during a long response.
     package func allows(_ permission: Permission, onTaskOf object: Ownership, _ call: Call) async -> Bool {
         guard call.caller.may(permission) else { return false }
-        let request = ObjectAuthorizer.Request(
-            permission, on: call.parameters.first, of: object, in: call.policyContext)
+        let request = ObjectAuthorizer.Request(permission, on: call.parameters.first, of: object, in: call.policyContext)
         return (try? await context.objects.decide([request], for: call.caller)) == [.allowed]
     }
 
     /// - Parameter missing: the problem for an object of another team.
-    package func require(_ request: ObjectAuthorizer.Request, _ call: Call, missing: Problem) async throws(Problem) {
+    package func require(_ request: ObjectAuthorizer.Request, _ call: Call, named kind: String = "task", missing: Problem) async throws(Problem) {
         switch try await context.objects.decisions(on: [request], for: call.caller)[0] {
         case .allowed: return
         case .hidden: throw missing
-        case .notOwner: throw Problem(.forbidden, "the task belongs to another user")
+        case .notOwner: throw Problem(.forbidden, "the \(kind) belongs to another user")
         case .deniedByPolicy: throw Problem(.forbidden, "denied by the cluster's policy")
         }
     }

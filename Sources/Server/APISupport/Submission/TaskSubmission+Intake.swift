@@ -2,11 +2,11 @@ import APICore
 package import Access
 package import Automation
 package import ClusterState
+import Egress
 package import JSON
 package import Orchestration
 package import Storage
 import Telemetry
-import TextEncoding
 
 // The tasks of rules and schedules pass the same checks as those of clients.
 extension TaskSubmission: TaskIntake {
