@@ -320,6 +320,7 @@ export interface Schemas {
       "call": string | null;
       "discarded"?: boolean;
       "error"?: Record<string, unknown>;
+      "follows_dropped_message"?: boolean;
       "name": string;
       "pending"?: boolean;
       "sequence": number;
@@ -1249,6 +1250,7 @@ export interface Schemas {
   "NewRule": {
     "action"?: Record<string, unknown> | null;
     "baseline_target"?: string | null;
+    "conversation"?: Record<string, unknown> | null;
     "dedupe_key"?: string | null;
     "enabled"?: boolean | null;
     "events": Array<string>;
@@ -1357,6 +1359,7 @@ export interface Schemas {
     "occurred_at": string;
     "read_at": string | null;
     "reason"?: string | null;
+    "request"?: string | null;
     "step"?: string | null;
     "summary"?: string | null;
     "task_id": string;
@@ -1683,6 +1686,7 @@ export interface Schemas {
   "Rule": {
     "action"?: Record<string, unknown>;
     "baseline_target"?: string;
+    "conversation"?: Record<string, unknown>;
     "created_at": string;
     "dedupe_key"?: string;
     "enabled": boolean;
@@ -1703,6 +1707,7 @@ export interface Schemas {
   "RuleChange": {
     "action"?: Record<string, unknown> | null;
     "baseline_target"?: string | null;
+    "conversation"?: Record<string, unknown> | null;
     "dedupe_key"?: string | null;
     "enabled"?: boolean | null;
     "events"?: Array<string>;
@@ -2038,6 +2043,7 @@ export interface Schemas {
         "call": string | null;
         "discarded"?: boolean;
         "error"?: Record<string, unknown>;
+        "follows_dropped_message"?: boolean;
         "name": string;
         "pending"?: boolean;
         "sequence": number;
@@ -2467,6 +2473,13 @@ export interface Schemas {
     "accept_callbacks"?: boolean;
     "key_id"?: string;
     "to": string;
+  };
+  "WorkSend": {
+    "call"?: string;
+    "lease": string;
+    "message": Record<string, unknown>;
+    "name": string;
+    "started"?: number;
   };
   "WorkSpawn": {
     "call"?: string;
@@ -4225,6 +4238,12 @@ export interface Operations {
       "body": Schemas["WorkLog"];
     };
     "response": null;
+  };
+  "POST /api/v1/work/send": {
+    "options": {
+      "body": Schemas["WorkSend"];
+    };
+    "response": Schemas["Checkpoint"];
   };
   "POST /api/v1/work/spawn": {
     "options": {
