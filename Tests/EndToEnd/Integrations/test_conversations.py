@@ -1,6 +1,7 @@
 """Rules that make a Slack thread or a Jira issue a conversation."""
 
 import json
+import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -102,6 +103,7 @@ def test_a_jira_issue_is_a_conversation_that_does_not_get_its_own_replies(amas, 
     assert amas.api("GET", f"/agents/{agent}/conversations/{integration['name']}:{key}")["turns"] == 2
 
 
+@pytest.mark.skipif(os.environ["TEST_ALL"] != "yes", reason="it queues 1,000 turns")
 def test_a_waiting_message_is_passed_only_by_those_of_other_conversations(amas, start, agent):
     def latest(thread):
         turns = amas.request("GET", f"{path}/{thread}/turns?limit=4").json.get("turns", [])

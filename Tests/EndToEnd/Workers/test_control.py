@@ -271,12 +271,12 @@ def test_a_resume_from_a_wait_keeps_the_key_of_a_call_whose_arguments_have_chang
 
     def charge(cents):
         keys.append(amas.current().idempotency_key)
-        if not cents:
-            raise amas.NonRetryableError("no price")
 
     def agent(ctx):
         for _ in range(2):
             ctx.step("charge", charge, price[ctx.receive("item")])
+        if not price["b"]:
+            raise amas.NonRetryableError("no price")
 
     task = client.submit(serve(agent))
     for item in price:

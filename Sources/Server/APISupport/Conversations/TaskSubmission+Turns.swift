@@ -17,7 +17,9 @@ extension TaskSubmission {
     }
 
     /// The fields that a rule or a child may set besides the value. None of them grants an upload, a secret or a URL.
-    static let senderFields = ["title", "priority", "deadline_seconds", "on_deadline", "max_attempts", "budget_usd"]
+    static let senderFields = [
+        "public", "title", "priority", "deadline_seconds", "on_deadline", "max_attempts", "budget_usd",
+    ]
 
     package static let busyPolicies: [String: IfBusyCode] = [
         "queue": .queue, "reject": .reject, "interrupt": .interrupt,
