@@ -16,6 +16,7 @@ from amas.adapters.langgraph import ConversationSaver
 from amas.adapters.openai_agents import ConversationSession
 from amas.adapters.pydantic_ai import Durability, gateway_model
 from amas.testing import Environment
+from harness import eventually
 from langchain_core.messages import HumanMessage, RemoveMessage
 from langgraph.channels.delta import DeltaChannel
 from langgraph.channels.transcript import TranscriptChannel
@@ -261,3 +262,22 @@ def test_another_branch_can_change_the_state_while_a_tool_runs(converse, run):
     chat = converse(agent, interrupt=False)
     chat.ask(LOOK)
     assert chat.state() == {"cart": [1]}
+
+
+@pytest.mark.parametrize("run", [with_pydantic, with_openai])
+@pytest.mark.parametrize("is_approved", [True, False])
+def test_another_branch_goes_on_while_a_tool_awaits_approval(converse, effects, monkeypatch, run, is_approved):
+    async def agent(ctx):
+        async def listen():
+            ctx.emit(await ctx.areceive("note"))
+
+        return (await asyncio.gather(run(ctx, effects.record), listen()))[0]
+
+    monkeypatch.setattr("amas._waits.parking.BUSY_SECONDS", 0.05)
+    turn = converse(agent).send(LOOK_AND_PAY)
+    eventually(lambda: turn.approval, "the request")
+    turn.send("note", "heard")
+    eventually(lambda: turn.emitted == ["heard"], "the other branch")
+    (turn.approve if is_approved else turn.reject)()
+    assert ("<b>" if is_approved else "rejected") in turn.result()
+    assert effects.names == (["a", "b"] if is_approved else ["a"])

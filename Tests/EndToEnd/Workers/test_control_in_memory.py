@@ -149,3 +149,17 @@ def test_after_a_drop_each_message_has_one_idempotency_key_of_its_own(interrupt,
             run.send("order", order)
         assert run.result() == [*later, "d", "e"]
     assert len(keys) == len({key for _, key in keys}) == 3 + len(later)
+
+
+def test_code_that_skips_an_open_approval_diverges():
+    paid = []
+
+    def agent(ctx):
+        if ctx.attempt == 1:
+            ctx.approval("pay")
+        ctx.step("pay", paid.append, 1)
+
+    with Environment(agent, version="v1") as environment:
+        run = environment.submit("agent")
+        run.reject()
+        assert paid == [] and "diverged" in run.error

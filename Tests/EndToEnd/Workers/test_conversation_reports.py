@@ -8,6 +8,7 @@ import pytest
 from amas.testing import Environment
 from harness import eventually, execute, unique
 from support import TIMEOUT, await_agent
+from token_holder import Holder
 
 # A turn and its child are two of the 16 ancestors that a task can have.
 LONGEST_CHAIN = 9
@@ -105,6 +106,27 @@ def test_a_chain_of_reports_ends_and_other_tasks_cannot_send(client, chat):
     assert len(chat.history()) == LONGEST_CHAIN
     for task in chat.send("self"), client.submit(f"{chat.agent}_job", {"mode": "loop"}):
         assert "only a child of a turn" in client.wait(task.id, timeout=TIMEOUT).error
+
+
+def test_a_report_can_be_public_and_spends_the_budget_of_the_token(cluster, queue):
+    helper = unique("agent_")
+    cluster.api("POST", "/agents", {"agent_id": helper, "name": helper, "queue": queue.name})
+    cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
+    holder = Holder(cluster, queue.name, budget_usd=1)
+    holder.send("start")
+    turn = queue.job(None, conversations=True)
+    queue.work("spawn", turn, name="child", detached=True, task={"title": "Job", "task_type": helper})
+    queue.work("complete", turn, result=None)
+    child = queue.job(None, conversations=True)
+    for message in {"value": "private"}, {"value": "shown", "public": True}:
+        queue.work("send", child, name=message["value"], message=message)
+        report = queue.job(None, conversations=True)
+        assert queue.chat(report, "word " * 200).status == 200
+        queue.work("complete", report, result=None)
+    queue.work("complete", child, result=None)
+    assert [turn["message"] for turn in holder.get(f"{holder.path}/turns")["turns"]] == ["shown", "start"]
+    holder.send("next")
+    assert queue.job(None, conversations=True)["budget_left_usd"] < report["budget_left_usd"] < 1
 
 
 def test_the_command_line_defines_an_agent_for_conversations(cluster):
