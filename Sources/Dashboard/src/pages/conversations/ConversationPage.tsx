@@ -10,6 +10,7 @@ import { Pager } from "../../components/Table";
 import { CodeBlock } from "../../components/Values";
 import { exactText, revealed } from "../../json";
 import { navigate, useLocation, withQuery } from "../../router";
+import { BrowserAccess } from "./BrowserAccess";
 import { Turn } from "./Turn";
 
 const turnsPerPage = 20;
@@ -84,6 +85,7 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
             <Card title="State">
               <CodeBlock label="state" text={exactText(state ?? {})} />
             </Card>
+            {account.may("task:create") && <BrowserAccess name={{ agent, key: path.key, ...owner }} />}
           </>
         )}
       </Loaded>
