@@ -426,7 +426,7 @@ class Conversation:
         """Erases the state, the history and the turns, if there are any. The key then starts empty."""
         self._request("DELETE", self._path(""))
 
-    def token(self, seconds: int = 3_600, **limits: float) -> str:
+    def token(self, /, seconds: int = 3_600, **limits: float) -> str:
         """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`."""
         return str(self._post_name("/auth/conversation-tokens", seconds=seconds, **limits)["token"])
 

@@ -203,7 +203,7 @@ private struct TokenRun {
             #expect(token.messages <= token.spec.limits.messages, "\(context)")
         }
         let kept = state.indexes.conversationTokens
-        let waits = Invariants.rebuilt(state.tables).waits
+        let waits = Invariants.rebuilt(state.tables.wrappedValue).waits
         let matches: [Bool] = [
             kept.due.elementsEqual(index.due), kept.byName.map(\.value) == index.byName.map(\.value),
             kept.countByCreator.map(\.value) == index.countByCreator.map(\.value),
