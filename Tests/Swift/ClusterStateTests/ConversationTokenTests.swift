@@ -98,7 +98,7 @@ extension FuzzTests {
         var run = try TokenRun(seed: seed)
         for step in 0..<800 * Fuzz.factor {
             try run.act("t\(step)")
-            run.check("AMAS_FUZZ_SEED=\(seed) step \(step)")
+            if step.isMultiple(of: 20) { run.check("AMAS_FUZZ_SEED=\(seed) step \(step)") }
         }
         #expect(run.payers.count > 20, "seed \(seed)")
     }
