@@ -14,6 +14,9 @@ public enum ConversationRefusal: UInt64, Sendable {
     case rerun = 5
     /// A turn cannot be resumed after another one has started.
     case superseded = 6
+    case stateLost = 7
+    /// It has not been loaded from PostgreSQL.
+    case notLoaded = 8
 
     public var explanation: String {
         switch self {
@@ -32,6 +35,10 @@ public enum ConversationRefusal: UInt64, Sendable {
                 + "cluster setting admission_limit_bytes"
         case .rerun: "a turn of a conversation cannot be executed again or replayed; resume it, or send a new message"
         case .superseded: "the turn cannot be resumed, because its conversation has moved on; send a new message"
+        case .stateLost:
+            "the conversation may have lost turns in a restore or a failover of PostgreSQL; continue from its older "
+                + "state with amas conversations accept-loss, or delete it"
+        case .notLoaded: "the conversation is waiting to be loaded from PostgreSQL"
         }
     }
 }

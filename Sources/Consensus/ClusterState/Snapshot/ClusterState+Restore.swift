@@ -150,6 +150,14 @@ extension ClusterState {
             else { return false }
             indexes.conversations.conversationChanged(from: nil, to: record)
             return restorePayloads(of: record)
+        case .conversationArchive: return tables.conversationArchive.restore(key: key, record: record) != nil
+        case .conversationBuckets: return tables.conversationBuckets.restore(key: key, record: record) != nil
+        case .conversationTombstones:
+            guard let (key, record) = tables.conversationTombstones.restore(key: key, record: record) else {
+                return false
+            }
+            indexes.conversations.archive.tombstoneChanged(key, from: nil, to: record)
+            return true
         case .turns:
             guard let (key, record) = tables.turns.restore(key: key, record: record), record.number == key.number
             else { return false }

@@ -44,6 +44,9 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case conversations = 40
     case turns = 41
     case historyItems = 42
+    case conversationArchive = 43
+    case conversationTombstones = 44
+    case conversationBuckets = 45
     case conversationTokens = 46
 }
 

@@ -43,6 +43,9 @@ struct Tables: Sendable {
     var conversations = Table<NumberKey, Row<ConversationRecord>>(.conversations)
     var turns = Table<ConversationRowKey, PackedRow<TurnRecord>>(.turns)
     var historyItems = Table<ConversationRowKey, PackedRow<HistoryItemRecord>>(.historyItems)
+    var conversationArchive = Table<SingleKey, Row<ConversationArchiveRecord>>(.conversationArchive)
+    var conversationTombstones = Table<ConversationDigest, Row<ConversationTombstone>>(.conversationTombstones)
+    var conversationBuckets = Table<NumberKey, Row<ConversationBucket>>(.conversationBuckets)
 }
 
 extension Tables {
@@ -63,6 +66,8 @@ extension Tables {
             "conversation_tokens": conversationTokens.count,
             "replays": replays.count, "budgets": budgets.count, "conversations": conversations.count,
             "turns": turns.count, "history_items": historyItems.count,
+            "conversation_archive": conversationArchive.count, "conversation_buckets": conversationBuckets.count,
+            "conversation_tombstones": conversationTombstones.count,
         ]
     }
 

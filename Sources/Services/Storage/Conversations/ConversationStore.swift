@@ -1,0 +1,68 @@
+public import ClusterState
+import Postgres
+public import Secrets
+import SwiftProtobuf
+
+/// The conversations in PostgreSQL (`design/conversations.md`). Its calls throw `StorageError` or `SecretError`.
+public struct ConversationStore: Sendable {
+    static let readTimeout = Duration.seconds(5)
+    static let writeTimeout = Duration.seconds(30)
+    private static let markStatement = PostgresStatement(
+        "SELECT mark, written_by = xmin::text AS is_original FROM conversation_archive")
+
+    let pool: PostgresPool
+    let vault: SecretVault
+
+    /// Uses the connections of the journal.
+    public init(beside journal: JournalStore, vault: SecretVault?) {
+        pool = journal.pool
+        self.vault = vault ?? SecretVault(keyringFile: "")
+    }
+
+    /// The mark of the last batch. It waits for a batch that is being written, and fences earlier generations.
+    public func position(in state: ClusterState) async throws(StorageError) -> (mark: UInt64, isOriginal: Bool) {
+        try Self.position(await change([Self.markStatement], in: state)[0])
+    }
+
+    /// Throws `behind` if PostgreSQL has lost a batch that the state relies on.
+    public func verify(_ state: ClusterState) async throws(StorageError) { _ = try await read([], in: state) }
+
+    private static func position(_ rows: PostgresRows) throws(StorageError) -> (mark: UInt64, isOriginal: Bool) {
+        try rows.decoded { row throws(PostgresError) -> (UInt64, Bool) in
+            (try row.unsigned("mark"), try row.decode("is_original"))
+        }.first ?? (0, false)
+    }
+
+    /// Runs queries on a database that has every batch that the state knows of.
+    func read(
+        _ statements: [PostgresStatement], in state: ClusterState, timeout: Duration = readTimeout
+    ) async throws(StorageError) -> [PostgresRows] {
+        guard let cluster = ClusterIdentity(state) else { throw .notMigrated }
+        let results: [PostgresRows]
+        do throws(PostgresError) {
+            results = try await pool.pipeline(
+                [PostgresStatement(ProjectionRow.identity), Self.markStatement] + statements,
+                operation: "conversation_read", timeout: timeout)
+        } catch {
+            throw StorageError(error)
+        }
+        try ProjectionRow.check(results[0], cluster)
+        let mark = try Self.position(results[1]).mark
+        guard mark >= state.conversationArchive.through else { throw .behind(Revision(rawValue: mark)) }
+        return Array(results.dropFirst(2))
+    }
+
+    /// Runs one transaction under the lock of the projection, which orders it with the deletions of tasks.
+    func change(_ statements: [PostgresStatement], in state: ClusterState) async throws(StorageError) -> [PostgresRows]
+    {
+        guard let cluster = ClusterIdentity(state) else { throw .notMigrated }
+        let lock = PostgresStatement(ProjectionRow.lock, ProjectionRow.lockValues(cluster, expected: nil))
+        do throws(PostgresError) {
+            let results = try await pool.pipeline(
+                [lock] + statements, operation: "conversation_write", timeout: Self.writeTimeout)
+            return Array(results.dropFirst())
+        } catch {
+            throw StorageError(error)
+        }
+    }
+}
