@@ -67,6 +67,7 @@ class AsyncConversation:
     revoke_tokens = _awaitable(Conversation.revoke_tokens)
     state = _awaitable(Conversation.state)
     history = _awaitable(Conversation.history)
+    accept_loss = _awaitable(Conversation.accept_loss)
     delete = _awaitable(Conversation.delete)
 
 

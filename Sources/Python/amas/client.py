@@ -422,6 +422,10 @@ class Conversation:
                 break
         return items[:last]
 
+    def accept_loss(self) -> None:
+        """Lets a conversation whose turns fail with `state_lost` continue from the state that is left."""
+        self._request("POST", self._path("/accept-loss"))
+
     def delete(self) -> None:
         """Erases the state, the history and the turns, if there are any. The key then starts empty."""
         self._request("DELETE", self._path(""))

@@ -14,7 +14,7 @@ extension ClusterState {
         guard spec.lineage.hasConversation, !sender.isTurn, spec.lineage.attached == 0, request.ifBusyCode == .queue,
             Bytes.equal(request.name.digest, address.name.digest)
         else { return .invalid(field: "turn") }
-        guard conversation(named: address.name, tenant: entry.tenant)?.incarnation == address.incarnation else {
+        guard !hasConversationEnded(named: address.name, tenant: entry.tenant, incarnation: address.incarnation) else {
             return .conversation(.unknown)
         }
         return rejection(of: request, spec)

@@ -35,6 +35,9 @@ extension Command {
         case _ where body?.hasControlFields == true: ClusterState.agentControlSince
         case .conversationDeleted: ClusterState.conversationsSince
         case _ where body?.hasConversationFields == true: ClusterState.conversationsSince
+        case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,
+            .conversationLossAccepted, .tasksErased:
+            ClusterState.conversationsSince
         case .conversationTokenCreated, .conversationTokensEnded: ClusterState.conversationsSince
         case .credentialPut(let command) where !command.spec.key.team.isEmpty: ClusterState.boundKeysSince
         case .heldTasksDecided(let command) where command.acceptsCallbacks: ClusterState.assigneesSince

@@ -22,6 +22,8 @@ struct WaitIndex: Sendable {
     private(set) var deadlines = OrderedSet<Entry<UInt64>>()
     /// The unfinished tasks, under each of their ancestors.
     private(set) var descendants = OrderedSet<Entry<TaskKey>>()
+    /// The same for finished tasks.
+    private(set) var finishedDescendants = OrderedSet<Entry<TaskKey>>()
     /// Those of `descendants` that have reserved budget.
     private(set) var reserving = OrderedSet<Entry<TaskKey>>()
     /// The unfinished tasks of each conversation token, those that it has sent, and those that have reserved budget.
@@ -49,6 +51,9 @@ struct WaitIndex: Sendable {
             tokenReserving.move(key, from: old?.reservingToken, to: new?.reservingToken)
         }
         for ancestor in (new ?? old)?.ancestors(of: key) ?? [] {
+            finishedDescendants.move(
+                key, from: old?.status.isTerminal == true ? ancestor : nil,
+                to: new?.status.isTerminal == true ? ancestor : nil)
             descendants.move(
                 key, from: old?.status.isTerminal == false ? ancestor : nil,
                 to: new?.status.isTerminal == false ? ancestor : nil)

@@ -3,6 +3,7 @@ package import APISupport
 import Access
 import HTTPTypes
 import JSON
+package import Orchestration
 package import Storage
 import Telemetry
 
@@ -35,17 +36,19 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
     let submission: TaskSubmission
     let commands: TaskCommands
     let privacy: JournalPolicy
+    let reader: ConversationReader
     let files: FileStore?
     let messages: Counter
     let refusals: CounterFamily
     let responses: CounterFamily
 
-    package init(_ api: BaseAPI, events: EventRoutes, privacy: JournalPolicy, files: FileStore?) {
+    package init(_ api: BaseAPI, events: EventRoutes, journal: JournalRecorder, files: FileStore?) {
         context = api.context
         submission = api.submission
         commands = api.commands
         self.events = events
-        self.privacy = privacy
+        privacy = journal.policy
+        reader = ConversationReader(api.context, journal: journal)
         self.files = files
         let registry = api.context.registry
         messages = registry.counter(

@@ -68,7 +68,10 @@ extension PublicConversation {
 
     /// Leaves out the application's turns at the end of the queue, because a client follows only the last reply.
     private var chatEnd: UInt64 {
-        let queued = cluster.state.openPublicTurns(of: token).dropFirst()
+        let state = cluster.state
+        // The numbers of its turns change when it is loaded.
+        guard state.conversation(named: name, tenant: token.tenant)?.hasLoad == false else { return .max }
+        let queued = state.openPublicTurns(of: token).dropFirst()
         return queued.reversed().prefix { !$0.isFromToken }.last.map { UInt64($0.number) } ?? .max
     }
 

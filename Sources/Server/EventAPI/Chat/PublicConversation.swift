@@ -58,20 +58,30 @@ struct PublicConversation: RequestHandler {
 
     /// A task that is not a public turn of this conversation is reported like one that does not exist.
     func turn(_ taskID: String) async throws(Problem) -> Turn {
-        let state = cluster.state
-        guard let key = TaskKey(tenant: token.tenant, id: taskID), let (conversation, turn) = state.turn(of: key),
-            !conversation.hasErasure, conversation.name.digest == name.digest, turn.isPublic
+        guard let key = TaskKey(tenant: token.tenant, id: taskID),
+            let (found, turn) = try await routes.reader.turn(of: key, named: name, in: cluster.state), turn.isPublic
         else { throw notFound }
-        return Turn(key: key, record: turn, state: state)
+        return Turn(key: key, record: turn, state: found.state)
     }
 
     /// The newest first.
     func turns(before end: UInt64 = .max, limit: Int) async throws(Problem) -> [Turn] {
-        let state = cluster.state
-        guard let conversation = state.conversation(named: name, tenant: token.tenant) else { return [] }
-        let records = state.turns(of: conversation, before: end, limit: Self.examinedTurns).filter(\.isPublic)
+        guard let found = try await routes.reader.find(name, tenant: token.tenant, in: cluster.state) else { return [] }
+        var records: [TurnRecord] = []
+        var end = end
+        var examined = 0
+        var bytes = 0
+        while records.count < limit, examined < Self.examinedTurns, bytes < Self.pageBytes {
+            let count = min(max(limit, examined), Self.examinedTurns - examined)
+            let page = try await routes.reader.turns(of: found, before: end, limit: count)
+            guard let oldest = page.last else { break }
+            records += page.filter(\.isPublic)
+            bytes = records.reduce(0) { $0 + Int($1.message.length) }
+            examined += page.count
+            end = UInt64(oldest.number)
+        }
         return records.prefix(limit).compactMap { record in
-            record.task.map { Turn(key: $0, record: record, state: state) }
+            record.task.map { Turn(key: $0, record: record, state: found.state) }
         }
     }
 
