@@ -12,7 +12,7 @@ from pathlib import Path
 import amas
 import pytest
 from harness import NODES, Failure, eventually, unique
-from harness.archive import archive_early
+from harness.archive import archive_early, connections
 from harness.processes import has_exited
 from support import TIMEOUT, await_agent, node_fault, node_urls, show
 
@@ -63,6 +63,13 @@ class Drill:
                 sender.result()
         for amount in self.task_ids.keys() - self.finished.keys():
             self.finished[amount] = self.clients[0].wait(self.task_ids[amount], timeout=SECONDS)
+        eventually(lambda: self.metric("amas_conversations_unsaved") == 0, "the writes to PostgreSQL", SECONDS)
+        # Any log entry now evicts them.
+        archive_early(self.cluster)
+
+    def metric(self, name):
+        with connections(self.cluster) as nodes:
+            return sum(node.metric(name) for node in nodes)
 
     def deploy(self, version):
         path = f"/queues/{self.agent}/deployment"
@@ -147,7 +154,9 @@ def test_each_message_has_one_turn_in_order(cluster, drill, spawn, capsys):
     assert first.stdout.readline()
     drill.run_through(worker_crash())
     drill.run_through(node_fault(cluster, cluster.leader(), "kill"))
+    loads = drill.metric("amas_conversation_loads_total")
     drill.run_through(deployment())
+    assert drill.metric("amas_conversation_loads_total") >= loads + CONVERSATIONS // 2
     drill.run_through(postgres_crash(cluster))
     if IS_FULL:
         drill.run_through(node_fault(cluster, min(set(NODES) - {cluster.leader()}), "kill"))
