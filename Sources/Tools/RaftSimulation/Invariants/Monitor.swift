@@ -75,7 +75,9 @@ final class Monitor {
             guard isFirst else { return }
             try sessionOnce.check(applied)
             if world.hasClockFaults { try ClockSafety.check(process.machine, after: applied, in: world) }
-            if world.options.workload.hasWorkers, let mark = try leaseFencing.check(entry, applied) { world.marks.hit(mark) }
+            if world.options.workload.hasWorkers, let mark = try leaseFencing.check(entry, applied) {
+                world.marks.hit(mark)
+            }
             if world.options.workload.hasConversations, let mark = try turnOrder.check(entry, applied) {
                 world.marks.hit(mark)
             }

@@ -15,7 +15,9 @@ extension Process {
             raft.lastLog.index.rawValue < machine.index.rawValue + 16
         else { return }
         guard machine.agent(tenant: Self.tenant, id: Self.agent) != nil else { return propose(definition, for: nil) }
-        var commands = machine.leasedJobs.prefix(2).compactMap { report(on: $0.task.key, lease: $0.record.lease.sha256) }
+        var commands = machine.leasedJobs.prefix(2).compactMap {
+            report(on: $0.task.key, lease: $0.record.lease.sha256)
+        }
         if machine.jobCounts(tenant: Self.tenant, queue: Workload.queue).waiting > 0 {
             var claim = claim
             claim.supportsConversations = true
