@@ -19,8 +19,7 @@ struct AgentsCommand: ParsableCommand {
             let body = try await options.client().list(AgentsCommand.path, "agents")
             guard options.output == .table else { return TaskPrinting.printJSON(body) }
             let agents = body["agents"]?.arrayValue ?? []
-            let rows = (agents.filter { $0["built_in"] != true } + agents.filter { $0["built_in"] == true }).map {
-                agent in
+            let rows = (agents.filter { $0["built_in"] != true } + agents.filter { $0["built_in"] == true }).map { agent in
                 [
                     TaskPrinting.plain(agent["agent_id"]), agent["built_in"] == .bool(true) ? "AMAS" : "yours",
                     TaskPrinting.plain(agent["task_types"]), TaskPrinting.plain(agent["description"]),
@@ -99,8 +98,7 @@ struct AgentsCommand: ParsableCommand {
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Change the given fields of a custom agent.",
-            discussion:
-                "A repeatable option replaces the whole list. Steps that start afterwards use the new definition.")
+            discussion: "A repeatable option replaces the whole list. Steps that start afterwards use the new definition.")
         @OptionGroup var options: ClientOptions
         @Argument(help: "Agent ID.") var id: String
         @Option(help: "A new name. The ID stays.") var name: String?

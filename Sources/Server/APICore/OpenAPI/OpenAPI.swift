@@ -146,9 +146,7 @@ struct OpenAPI: Sendable {
             json.name("requestBody")
             json.value([
                 "required": true,
-                "content": [
-                    "application/octet-stream": ["schema": ["type": "string", "format": "binary", "minLength": 1]]
-                ],
+                "content": ["application/octet-stream": ["schema": ["type": "string", "format": "binary", "minLength": 1]]],
             ])
         }
         json.field(

@@ -89,8 +89,7 @@ package struct Route: Sendable {
         self.deprecation = deprecation
         self.takesOtherQuery = takesOtherQuery
         self.operation = operation
-        self.auditAction =
-            auditAction ?? operation.split(separator: "_", maxSplits: 1).reversed().joined(separator: ".")
+        self.auditAction = auditAction ?? operation.split(separator: "_", maxSplits: 1).reversed().joined(separator: ".")
         self.summary = summary
         self.query = query
         self.headers = headers

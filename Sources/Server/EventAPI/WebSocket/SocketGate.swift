@@ -76,9 +76,7 @@ final class SocketGate: Sendable {
 
     /// Whether the client of an open socket may still do all that it could at first.
     func upholds(_ principal: Principal) -> Bool {
-        access.current(principal).map {
-            principal.permissions.isSubset(of: $0.permissions) && principal.scope == $0.scope
-        } ?? false
+        access.current(principal).map { principal.permissions.isSubset(of: $0.permissions) && principal.scope == $0.scope } ?? false
     }
 
     /// Who the client of an open socket is by a newer credential: the same user, who may do as much as before.

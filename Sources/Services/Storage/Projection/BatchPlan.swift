@@ -27,8 +27,7 @@ struct BatchPlan {
     var journal = JournalBatch()
 
     init(
-        _ items: [OutboxItem], of state: ClusterState, limits: StorageLimits,
-        journal policy: JournalPolicy = JournalPolicy()
+        _ items: [OutboxItem], of state: ClusterState, limits: StorageLimits, journal policy: JournalPolicy = JournalPolicy()
     ) throws(PayloadError) {
         precondition(
             zip(items, items.dropFirst()).allSatisfy { $0.revision <= $1.revision },

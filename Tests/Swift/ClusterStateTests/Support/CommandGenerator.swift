@@ -263,9 +263,7 @@ struct CommandGenerator {
                 submission.spec.steps[ordinal].requiresApproval = true
             }
         }
-        if state.machineVersion >= ClusterState.workersSince, random.chance(20) {
-            addWorkerFields(to: &submission.spec)
-        }
+        if state.machineVersion >= ClusterState.workersSince, random.chance(20) { addWorkerFields(to: &submission.spec) }
         if random.chance(35) {
             var others: [String] = []
             for _ in 0...random.below(3) {
