@@ -156,6 +156,18 @@ def test_a_failover_stops_only_what_cannot_be_written_again(cluster):
     changed.api("DELETE", changed.path)
 
 
+def test_nothing_is_lost_if_the_writes_return_before_the_next_message(cluster):
+    chat = Chat(cluster)
+    chat.turn("old")
+    await_eviction(cluster)
+    gaps = metric(cluster, "conversation_gaps_total")
+    cluster.psql("-c", "UPDATE conversation_archive SET mark = mark - 1")
+    eventually(lambda: metric(cluster, "conversation_gaps_total") > gaps, "the gap")
+    cluster.psql("-c", "UPDATE conversation_archive SET mark = mark + 1")
+    chat.turn("next")
+    assert chat.history() == ["old", "next"]
+
+
 def test_a_missing_item_is_an_error_until_its_loss_is_accepted(cluster):
     chat = Chat(cluster)
     chat.turn("a", "b", "c")

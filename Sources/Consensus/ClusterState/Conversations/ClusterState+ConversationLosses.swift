@@ -42,7 +42,9 @@ extension ClusterState {
             command.usesDatabase || isRestore
         else { return .rejected(.stale) }
         if isRestore, !command.isOriginal || found < archive.through { archive.restoreRevision = now }
-        if found > archive.through, isRestore || !archive.usesDatabase { archive.includesUnlisted = true }
+        // A dump of an earlier generation may also be loaded after the restore.
+        let isOfOtherLog = Revision(rawValue: found).generation < generation || !archive.usesDatabase
+        if found != 0, found != archive.through, isOfOtherLog { archive.includesUnlisted = true }
         if found < archive.through {
             archive.gapRevision = now
             markBuckets(lostAfter: found)

@@ -24,8 +24,11 @@ public struct ConversationStore: Sendable {
         try Self.position(await change([Self.markStatement], in: state)[0])
     }
 
-    /// Throws `behind` if PostgreSQL has lost a batch that the state relies on.
-    public func verify(_ state: ClusterState) async throws(StorageError) { _ = try await read([], in: state) }
+    /// Throws `behind` or `ahead` unless PostgreSQL has exactly the state's mark. It is ahead if lost data has returned.
+    public func verify(_ state: ClusterState) async throws(StorageError) {
+        let mark = try Self.position(await read([Self.markStatement], in: state)[0]).mark
+        guard mark == state.conversationArchive.through else { throw .ahead(Revision(rawValue: mark)) }
+    }
 
     private static func position(_ rows: PostgresRows) throws(StorageError) -> (mark: UInt64, isOriginal: Bool) {
         try rows.decoded { row throws(PostgresError) -> (UInt64, Bool) in
