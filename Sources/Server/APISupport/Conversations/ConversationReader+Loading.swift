@@ -41,6 +41,17 @@ extension ConversationReader {
         return command
     }
 
+    /// The tasks of the newest turns that have left the state.
+    package func evictedTurnTasks(
+        of name: ConversationName, tenant: String, in state: ClusterState
+    ) async throws(Problem) -> [String] {
+        let end: UInt64 =
+            state.conversation(named: name, tenant: tenant).flatMap { $0.hasLoad ? nil : $0.firstResidentTurn } ?? .max
+        guard end > 1 else { return [] }
+        let digest = ConversationDigest(name, tenant: tenant)
+        return try await query(in: state) { try await $0.turnTasks(of: digest, before: end, in: state) } ?? []
+    }
+
     private func load(_ name: ConversationName, tenant: String) async throws(Problem) -> FoundConversation {
         try await request(.with { $0.name = name }, tenant: tenant)
         let state = try await wait(from: cluster.state) { state in

@@ -85,7 +85,16 @@ extension ConversationRoutes {
         // A conversation can have tokens before its first message.
         try await endTokens(of: command.name, call)
         guard try await reader.exists(command.name, tenant: call.tenant, in: newest()) else { throw Self.missing }
-        return try await commit(.conversationDeleted(command), for: call)
+        // The leader erases these tasks too, but only a moment after the response. So a failure here loses nothing.
+        var erasure = TasksErased()
+        erasure.requestedBy = call.caller.name
+        erasure.taskIds =
+            (try? await reader.evictedTurnTasks(of: command.name, tenant: call.tenant, in: cluster.state)) ?? []
+        _ = try await commit(.conversationDeleted(command), for: call)
+        if !erasure.taskIds.isEmpty {
+            _ = try? await cluster.propose(.tasksErased(erasure), tenant: call.tenant, act: nil)
+        }
+        return nothing()
     }
 
     func acceptLoss(_ call: Call) async throws(Problem) -> Answer {

@@ -14,6 +14,20 @@ extension ConversationStore {
         return true
     }
 
+    /// The tasks of a name's newest turns below a number, as many as one `TasksErased` takes.
+    public func turnTasks(
+        of digest: ConversationDigest, before end: UInt64, in state: ClusterState
+    ) async throws(StorageError) -> [String] {
+        let statement = PostgresStatement(
+            """
+            SELECT task_id FROM conversation_rows
+            WHERE name_digest = $1 AND kind = \(ConversationRow.Kind.turn.rawValue) AND number < $2 AND key_id IS NOT NULL
+            ORDER BY incarnation DESC, number DESC LIMIT \(ConversationLimits.erasedTasksPerCommand)
+            """, [.bytea(digest.bytes), .unsigned(end)])
+        return try await read([statement], in: state)[0]
+            .decoded { row throws(PostgresError) -> String in try row.decode("task_id") }
+    }
+
     /// The next tasks for one `TasksErased`. They have the same tenant and actor.
     public func tasksToErase(in state: ClusterState) async throws(StorageError) -> [(key: TaskKey, actor: String)] {
         let statement = PostgresStatement(
