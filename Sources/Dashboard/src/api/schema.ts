@@ -490,6 +490,7 @@ export interface Schemas {
     "key": string;
     "queued_turns": number;
     "state": unknown;
+    "state_lost": boolean;
     "team": string | null;
     "turns": number;
     "updated_at": string;
@@ -503,6 +504,7 @@ export interface Schemas {
   "ConversationList": {
     "conversations": Array<Schemas["ConversationSummary"]>;
     "next_cursor": string | null;
+    "unreadable": number;
   };
   "ConversationName": {
     "agent": string;
@@ -516,6 +518,7 @@ export interface Schemas {
     "history_length": number;
     "key": string;
     "queued_turns": number;
+    "state_lost": boolean;
     "team": string | null;
     "turns": number;
     "updated_at": string;
@@ -1616,7 +1619,7 @@ export interface Schemas {
   };
   "ResealResult": {
     "failures": Array<{
-      "kind": "secrets" | "integrations" | "mcp_servers" | "checkpoints" | "resume_data";
+      "kind": "secrets" | "integrations" | "mcp_servers" | "checkpoints" | "resume_data" | "conversations";
       "name": string;
       "reason": string;
     }>;
@@ -1788,6 +1791,7 @@ export interface Schemas {
   };
   "SealedCounts": {
     "checkpoints": number;
+    "conversations": number;
     "integrations": number;
     "mcp_servers": number;
     "resume_data": number;
@@ -2720,6 +2724,7 @@ export interface Operations {
       "query"?: {
         "team"?: string;
         "user"?: string;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["Conversation"];
@@ -2735,6 +2740,7 @@ export interface Operations {
         "user"?: string;
         "start"?: number;
         "limit"?: number;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["ConversationHistory"];
@@ -2750,6 +2756,7 @@ export interface Operations {
         "user"?: string;
         "limit"?: number;
         "before"?: number;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["TurnList"];
@@ -2912,6 +2919,7 @@ export interface Operations {
         "agent"?: string;
         "limit"?: number;
         "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["ConversationList"];
@@ -3724,6 +3732,19 @@ export interface Operations {
     };
     "response": Schemas["ProviderCheck"];
   };
+  "POST /api/v1/agents/{agent_id}/conversations/{key}/accept-loss": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+    };
+    "response": null;
+  };
   "POST /api/v1/agents/{agent_id}/conversations/{key}/messages": {
     "options": {
       "path": {
@@ -3868,6 +3889,10 @@ export interface Operations {
       "body"?: Schemas["LeadershipTransfer"];
     };
     "response": Schemas["Cluster"] | Schemas["MemberChange"];
+  };
+  "POST /api/v1/conversations/accept-loss": {
+    "options": Record<string, unknown>;
+    "response": null;
   };
   "POST /api/v1/dead-letters/{task_id}/replay": {
     "options": {
