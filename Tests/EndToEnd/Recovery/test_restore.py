@@ -97,6 +97,9 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
 
     for chat in chats:
         chat.node = "node1"
+    assert all(chat.when_available("GET", chat.path).json["state_lost"] for chat in chats)
+    environment = {"AMAS_URL": cluster.node_url("node1"), "AMAS_TOKEN": cluster.key}
+    execute(cluster.amas, "conversations", "accept-loss", "--all", env=environment)
     assert not erased.exists()
     for chat in chats:
         chat.turn("next")

@@ -85,17 +85,28 @@ struct ConversationArchiveTests {
         for name in ["changed", "created", "last"] { #expect(try setup.turn(name)) }
     }
 
-    @Test("a restore trusts the database that has survived, but not a dump", arguments: [true, false])
-    func restore(isOriginal: Bool) throws {
+    @Test("a restore from before the first conversation stops none")
+    func restoreWithoutConversations() throws {
+        var setup = try Setup()
+        try setup.cluster.propose(.generationRaised(.with { $0.generation = 2 }))
+        #expect(try setup.turn())
+    }
+
+    @Test("after a restore, no turn runs until the loss is accepted, because PostgreSQL may lack the last ones")
+    func restore() throws {
         var setup = try Setup()
         for name in ["changed", "same"] { try setup.turn(name) }
         let backup = setup.cluster
         try setup.turn("changed")
+        let written = setup.archive
+        for name in ["same", "new"] { try setup.turn(name) }
         setup.cluster = backup
-        setup.archive.isOriginal = isOriginal
+        setup.archive = written
         try setup.cluster.propose(.generationRaised(.with { $0.generation = 2 }))
         let outcomes = try ["changed", "same", "new"].map { try setup.turn($0, items: []) }
-        #expect(outcomes == [isOriginal, isOriginal, true])
+        #expect(outcomes == [false, false, false])
+        try setup.cluster.request(.conversationLossAccepted(ConversationLossAccepted()))
+        for name in ["changed", "same", "new", "later"] { #expect(try setup.turn(name, items: [])) }
         #expect(setup.cluster.conversation(.chat("changed"))?.historyLength == 2)
     }
 }

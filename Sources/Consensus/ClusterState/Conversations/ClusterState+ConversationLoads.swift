@@ -102,8 +102,7 @@ extension ClusterState {
         let copy = command.archived
         let restored = waiting.openTurns.filter { $0 <= waiting.load.restoredTurns }
         let stillOpen = Set(copy.incarnation == waiting.incarnation ? copy.head.openTurns : [])
-        var found = judge(
-            copy, named: waiting.name, tenant: waiting.tenant, continuing: restored.filter(stillOpen.contains))
+        var found = judge(copy, named: waiting.name, tenant: waiting.tenant)
         if let idle = found, !isLost(idle), stillOpen.isEmpty, idle.expiresAt != 0,
             idle.expiresAt <= waiting.load.requestedAt
         {

@@ -41,10 +41,17 @@ extension ClusterState {
             command.observedThrough == archive.through, found < now, !isRewindingConversations,
             command.usesDatabase || isRestore
         else { return .rejected(.stale) }
-        if isRestore, !command.isOriginal || found < archive.through { archive.restoreRevision = now }
-        // A dump of an earlier generation may also be loaded after the restore.
-        let isOfOtherLog = Revision(rawValue: found).generation < generation || !archive.usesDatabase
-        if found != 0, found != archive.through, isOfOtherLog { archive.includesUnlisted = true }
+        // Nothing shows what an earlier generation did after its last batch, even if PostgreSQL has survived.
+        let oldest = tables.conversations.rows.first(from: NumberKey(0))?.key.value ?? now
+        if isRestore, archive.through != 0 || Revision(rawValue: oldest).generation < generation {
+            archive.restoreRevision = now
+        }
+        if found != 0, found != archive.through {
+            // A dump of an earlier generation may also be loaded after the restore.
+            let isEarlier = Revision(rawValue: found).generation < generation
+            if isEarlier { archive.restoreRevision = now }
+            if isEarlier || !archive.usesDatabase { archive.includesUnlisted = true }
+        }
         if found < archive.through {
             archive.gapRevision = now
             markBuckets(lostAfter: found)
@@ -108,7 +115,9 @@ extension ClusterState {
     /// Whether PostgreSQL has to be read for a name that has no record in the state.
     public func mayBeArchived(_ name: ConversationName, tenant: String) -> Bool {
         guard name.isValid(limits), tenant.utf8.count <= TaskKey.maximumTenantBytes else { return false }
-        let mayBeUnlisted = awaitsConversationArchive || conversationArchive.includesUnlisted
+        let archive = conversationArchive
+        let mayBeUnlisted =
+            awaitsConversationArchive || archive.includesUnlisted || archive.restoreRevision > archive.acceptedRevision
         guard let tombstone = tables.conversationTombstones[ConversationDigest(name, tenant: tenant)] else {
             return mayBeUnlisted
         }
@@ -136,9 +145,8 @@ extension ClusterState {
 
     /// The conversation according to PostgreSQL's copy, without any resident rows. Nil if there is none. It is empty
     /// and lost if PostgreSQL should have a copy and does not.
-    /// - Parameter continuing: the open turns of the copy that the state has too.
     public func judge(
-        _ archived: ArchivedConversation, named name: ConversationName, tenant: String, continuing: [UInt32] = []
+        _ archived: ArchivedConversation, named name: ConversationName, tenant: String
     ) -> ConversationRecord? {
         let digest = ConversationDigest(name, tenant: tenant)
         let copy = isDeleted(incarnation: archived.incarnation, of: digest) ? ArchivedConversation() : archived
@@ -146,13 +154,14 @@ extension ClusterState {
         conversation.createdWall = position.wallTime
         conversation.updatedWall = position.wallTime
         conversation.lostRevision = gapRevision(of: copy, digest)
-        guard copy.hasHead else { return isLost(conversation) ? conversation : nil }
+        guard copy.hasHead else {
+            let restore = conversationArchive.restoreRevision
+            let deletion = max(copy.incarnation, tables.conversationTombstones[digest]?.incarnation ?? 0)
+            if deletion < restore { conversation.lostRevision = max(conversation.lostRevision, restore) }
+            return isLost(conversation) ? conversation : nil
+        }
         var losses: [UInt64] = [conversation.lostRevision, copy.head.lostRevision]
         if copy.mark < conversationArchive.restoreRevision { losses.append(conversationArchive.restoreRevision) }
-        // A turn that only the earlier generation knew may have committed after this copy was written.
-        if Revision(rawValue: copy.mark).generation < generation, copy.head.openTurns != continuing {
-            losses.append(Revision(generation: generation, index: .zero).rawValue)
-        }
         conversation.adopt(copy)
         conversation.lostRevision = losses.max() ?? 0
         return conversation

@@ -44,9 +44,6 @@ public nonisolated struct ConversationArchiveOpened: Sendable {
 
   public var usesDatabase: Bool = false
 
-  /// The last batch was written to this database, and not loaded from a dump.
-  public var isOriginal: Bool = false
-
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -285,7 +282,8 @@ public nonisolated struct ConversationArchiveRecord: Sendable {
   /// The revision that recorded the last gap.
   public var gapRevision: UInt64 = 0
 
-  /// Every conversation that was last written before this revision may be outdated, because of a restore.
+  /// Every conversation that was last written before this revision may be outdated, because of a restore, and every
+  /// unknown name may have had one.
   public var restoreRevision: UInt64 = 0
 
   /// Losses that were found before this revision are accepted.
@@ -350,7 +348,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension ConversationArchiveOpened: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationArchiveOpened"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}observed_epoch\0\u{3}observed_through\0\u{1}generation\0\u{3}found_through\0\u{3}uses_database\0\u{3}is_original\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}observed_epoch\0\u{3}observed_through\0\u{1}generation\0\u{3}found_through\0\u{3}uses_database\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -363,7 +361,6 @@ nonisolated extension ConversationArchiveOpened: SwiftProtobuf.Message, SwiftPro
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
       case 4: try { try decoder.decodeSingularFixed64Field(value: &self.foundThrough) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.usesDatabase) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.isOriginal) }()
       default: break
       }
     }
@@ -385,9 +382,6 @@ nonisolated extension ConversationArchiveOpened: SwiftProtobuf.Message, SwiftPro
     if self.usesDatabase != false {
       try visitor.visitSingularBoolField(value: self.usesDatabase, fieldNumber: 5)
     }
-    if self.isOriginal != false {
-      try visitor.visitSingularBoolField(value: self.isOriginal, fieldNumber: 6)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -397,7 +391,6 @@ nonisolated extension ConversationArchiveOpened: SwiftProtobuf.Message, SwiftPro
     if lhs.generation != rhs.generation {return false}
     if lhs.foundThrough != rhs.foundThrough {return false}
     if lhs.usesDatabase != rhs.usesDatabase {return false}
-    if lhs.isOriginal != rhs.isOriginal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -84,10 +84,9 @@ public struct ConversationArchiver: Sendable {
 
     /// - Returns: the new epoch, or nil if the state has changed meanwhile.
     private func open(_ state: ClusterState) async throws -> UInt64? {
-        let position = try await store?.position(in: state)
-        var command = state.conversationArchiveOpening(at: position?.mark ?? 0)
-        command.usesDatabase = position != nil
-        command.isOriginal = position?.isOriginal ?? false
+        let mark = try await store?.mark(in: state)
+        var command = state.conversationArchiveOpening(at: mark ?? 0)
+        command.usesDatabase = mark != nil
         let outcome = try await cluster.propose(.conversationArchiveOpened(command), despiteCongestion: true)
         guard case .done(let epoch) = outcome else { return nil }
         if command.foundThrough < command.observedThrough {
@@ -96,11 +95,9 @@ public struct ConversationArchiver: Sendable {
                 "PostgreSQL lost writes of conversations; those that cannot be written again fail with state_lost",
                 metadata: ["after": "\(command.foundThrough)", "through": "\(command.observedThrough)"])
         }
-        if cluster.state.conversationArchive.restoreRevision == epoch,
-            state.conversationCount > 0 || command.foundThrough > 0
-        {
+        if cluster.state.conversationArchive.restoreRevision == epoch {
             logger.warning(
-                "restored conversations may be outdated; they fail with state_lost until amas conversations accept-loss"
+                "conversations may be outdated; turns fail with state_lost until amas conversations accept-loss --all"
             )
         }
         return epoch

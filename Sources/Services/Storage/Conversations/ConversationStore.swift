@@ -7,8 +7,7 @@ import SwiftProtobuf
 public struct ConversationStore: Sendable {
     static let readTimeout = Duration.seconds(5)
     static let writeTimeout = Duration.seconds(30)
-    private static let markStatement = PostgresStatement(
-        "SELECT mark, written_by = xmin::text AS is_original FROM conversation_archive")
+    private static let markStatement = PostgresStatement("SELECT mark FROM conversation_archive")
 
     let pool: PostgresPool
     let vault: SecretVault
@@ -20,20 +19,18 @@ public struct ConversationStore: Sendable {
     }
 
     /// The mark of the last batch. It waits for a batch that is being written, and fences earlier generations.
-    public func position(in state: ClusterState) async throws(StorageError) -> (mark: UInt64, isOriginal: Bool) {
-        try Self.position(await change([Self.markStatement], in: state)[0])
+    public func mark(in state: ClusterState) async throws(StorageError) -> UInt64 {
+        try Self.mark(await change([Self.markStatement], in: state)[0])
     }
 
     /// Throws `behind` or `ahead` unless PostgreSQL has exactly the state's mark. It is ahead if lost data has returned.
     public func verify(_ state: ClusterState) async throws(StorageError) {
-        let mark = try Self.position(await read([Self.markStatement], in: state)[0]).mark
+        let mark = try Self.mark(await read([Self.markStatement], in: state)[0])
         guard mark == state.conversationArchive.through else { throw .ahead(Revision(rawValue: mark)) }
     }
 
-    private static func position(_ rows: PostgresRows) throws(StorageError) -> (mark: UInt64, isOriginal: Bool) {
-        try rows.decoded { row throws(PostgresError) -> (UInt64, Bool) in
-            (try row.unsigned("mark"), try row.decode("is_original"))
-        }.first ?? (0, false)
+    private static func mark(_ rows: PostgresRows) throws(StorageError) -> UInt64 {
+        try rows.decoded { row throws(PostgresError) -> UInt64 in try row.unsigned("mark") }.first ?? 0
     }
 
     /// Runs queries on a database that has every batch that the state knows of.
@@ -50,7 +47,7 @@ public struct ConversationStore: Sendable {
             throw StorageError(error)
         }
         try ProjectionRow.check(results[0], cluster)
-        let mark = try Self.position(results[1]).mark
+        let mark = try Self.mark(results[1])
         guard mark >= state.conversationArchive.through else { throw .behind(Revision(rawValue: mark)) }
         return Array(results.dropFirst(2))
     }

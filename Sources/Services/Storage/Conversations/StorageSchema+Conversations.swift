@@ -5,9 +5,7 @@ extension StorageSchema {
         CREATE TABLE conversation_archive (
             only_row boolean PRIMARY KEY DEFAULT true CHECK (only_row),
             -- The revision of the state from which the last batch was written.
-            mark bigint NOT NULL,
-            -- It differs from the row's xmin in a database that was loaded from a dump.
-            written_by text NOT NULL
+            mark bigint NOT NULL
         );
 
         CREATE FUNCTION advance_conversation_archive(expected bigint, next_mark bigint)
@@ -20,8 +18,8 @@ extension StorageSchema {
             ELSIF stored < expected THEN
                 RAISE EXCEPTION USING ERRCODE = 'AM004', MESSAGE = stored;
             END IF;
-            INSERT INTO conversation_archive (mark, written_by) VALUES (next_mark, pg_current_xact_id()::xid::text)
-                ON CONFLICT (only_row) DO UPDATE SET mark = excluded.mark, written_by = excluded.written_by;
+            INSERT INTO conversation_archive (mark) VALUES (next_mark)
+                ON CONFLICT (only_row) DO UPDATE SET mark = excluded.mark;
         END $$;
 
         -- One row per name. A deleted conversation keeps the first four columns, so that a restore cannot revive it.

@@ -5,16 +5,13 @@ import SwiftProtobuf
 /// PostgreSQL's tables of conversations, and the commands that the leader derives from them.
 struct MockArchive {
     private(set) var mark: UInt64 = 0
-    var isOriginal = true
     private var names: [ConversationDigest: ArchivedConversation] = [:]
     /// By incarnation and number.
     private var turns: [UInt64: [UInt64: TurnRecord]] = [:]
     private var items: [UInt64: [UInt64: Payload]] = [:]
 
     func opening(_ state: ClusterState) -> Command.OneOf_Body {
-        var command = state.conversationArchiveOpening(at: mark)
-        command.isOriginal = isOriginal
-        return .conversationArchiveOpened(command)
+        .conversationArchiveOpened(state.conversationArchiveOpening(at: mark))
     }
 
     /// Writes a batch and returns its report, or returns the opening that has to come first.
