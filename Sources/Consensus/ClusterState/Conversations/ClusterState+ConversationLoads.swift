@@ -121,7 +121,9 @@ extension ClusterState {
 
         var conversation = found ?? emptyConversation(old.name, tenant: old.tenant)
         move(turns, from: old, to: &conversation)
-        guard found != nil || conversation.lastTurn > 0 else { return }
+        // A restored conversation that was deleted since leaves no record, which would have its key.
+        let isKept = hasCopy || found != nil && waiting.load.code == .placeholder
+        guard isKept || conversation.lastTurn > 0 else { return }
         if hasCopy { putLoadedRows(of: command, in: &conversation) }
         conversation.pinnedUntil = old.pinnedUntil
         conversation.lostRevision = max(conversation.lostRevision, old.lostRevision)
