@@ -81,6 +81,8 @@ def test_the_turn_that_a_child_sends_ends_with_the_key_of_the_first_one(cluster,
     alice.api("DELETE", f"/auth/api-keys/{program.key_id}")
     assert alice.claim(agent, protocol=2, conversations=True) == []
     assert waiting(cluster, turn).startswith("Held") and send("later").status == 409
+    # The held descendants would keep the first turn in memory, and other tests wait for its eviction.
+    alice.api("DELETE", f"/agents/{agent}/conversations/key")
 
 
 def test_a_child_reaches_neither_its_deleted_conversation_nor_the_next_one_of_its_key(alice):
