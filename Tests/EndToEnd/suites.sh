@@ -35,7 +35,7 @@ prepare_suite() {
     Dashboard)
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages
-      add_test_packages playwright axe-playwright-python oidc-provider-mock openai
+      add_test_packages playwright axe-playwright-python oidc-provider-mock
       install_amas_package ;;
     Frameworks)
       local frameworks=(openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[mcp,openai]'
@@ -43,7 +43,7 @@ prepare_suite() {
       install_python newest-frameworks --constraint "$project/Tests/EndToEnd/Frameworks/newest-constraints.txt" \
         pytest "${frameworks[@]}"
       export TEST_NEWEST_FRAMEWORKS=$python
-      add_test_packages "${frameworks[@]}" ag-ui-protocol
+      add_test_packages "${frameworks[@]}"
       export FASTMCP_CHECK_FOR_UPDATES=off PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS=1
       install_amas_package ;;
     Gateway)

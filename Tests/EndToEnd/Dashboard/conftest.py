@@ -12,8 +12,7 @@ ROLES = ["viewer", "user", "analyst", "manager", "cluster_admin"]
 
 
 def pytest_collection_modifyitems(items):
-    """The example's test kills the leader, so it runs last."""
-    items.sort(key=lambda item: ("empty_cluster" not in item.name, item.path.name == "test_browser_chat.py"))
+    items.sort(key=lambda item: "empty_cluster" not in item.name)
 
 
 @pytest.fixture(scope="session")

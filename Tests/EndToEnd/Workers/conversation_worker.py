@@ -1,13 +1,10 @@
-"""Adds up the messages of its conversations: conversation_worker.py AGENT [hang].
-
-With `hang`, it hangs in the turns of that title.
-"""
+"""Adds up the messages of its conversations: conversation_worker.py AGENT [TURN]. It hangs in that turn."""
 
 import sys
 
 import amas
 
-name, *hangs = sys.argv[1:]
+name, *hanging_turns = sys.argv[1:]
 worker = amas.Worker(name)
 
 
@@ -16,13 +13,10 @@ def add(ctx):
     previous = ctx.history.last(1)
     ctx.history.append(ctx.message)
     ctx.state["sum"] = ctx.state.get("sum", 0) + ctx.step("amount", int, ctx.message)
-    if ctx.title == "hang" and hangs:
+    if str(ctx.turn) in hanging_turns:
         print("hanging", flush=True)
         ctx.sleep(600)
-    if ctx.message < 0:
-        raise amas.NonRetryableError("the amount is negative")
-    seen = {"turn": ctx.turn, "previous": previous, "sum": ctx.state["sum"]}
-    return {**seen, "attempt": ctx.attempt, "version": ctx.version}
+    return {"turn": ctx.turn, "previous": previous, "sum": ctx.state["sum"], "attempt": ctx.attempt}
 
 
 worker.run()

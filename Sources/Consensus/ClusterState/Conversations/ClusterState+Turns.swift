@@ -19,9 +19,6 @@ extension ClusterState {
             guard known.openTurnCount < ConversationLimits.openTurns, known.lastTurn < .max else {
                 return .conversation(.tooManyTurns)
             }
-            if known.hasLoad, known.lastTurn - known.load.restoredTurns >= ConversationLimits.turnsBeforeLoad {
-                return .conversation(.notLoaded)
-            }
         }
         return hasConversationRoom(for: request) ? nil : .conversation(.full)
     }
@@ -34,7 +31,7 @@ extension ClusterState {
     }
 
     /// Turns that are already accepted may fill the budget a second time.
-    var mayConversationsGrow: Bool { conversationBytes < 2 * conversationLimitBytes }
+    private var mayConversationsGrow: Bool { conversationBytes < 2 * conversationLimitBytes }
 
     /// Queues a task that was just accepted. `continueConversations` starts it.
     mutating func addTurn(_ request: TurnRequest, as task: TaskKey, from sender: String) {
@@ -45,17 +42,14 @@ extension ClusterState {
         turn.tenant = task.tenant
         turn.taskID = task.id
         turn.sender = sender
-        turn.isPublic = request.isPublic || request.token != 0
         turn.message = keep(request.message)
         turn.createdWall = entry.wallTime
         putTurn(turn, of: &conversation)
         conversation.queuedTurns.append(turn.number)
         markActive(&conversation)
         putConversation(conversation)
-        // The first turn would be running if it did not have to wait for the load.
-        let current = conversation.hasLoad ? conversation.openTurns[0] : conversation.runningTurn
-        guard request.ifBusyCode == .interrupt, current != turn.number,
-            let running = self.turn(current, of: conversation)?.task,
+        guard request.ifBusyCode == .interrupt,
+            let running = self.turn(conversation.runningTurn, of: conversation)?.task,
             var record = tables.tasks[running], record.status != .cancelling
         else { return }
         record.cancelledBy = sender
@@ -63,21 +57,10 @@ extension ClusterState {
         cancel(&record, at: running)
     }
 
-    /// A placeholder, if PostgreSQL may have a conversation of this name.
-    func newConversation(_ name: ConversationName) -> ConversationRecord {
-        var conversation = emptyConversation(name, tenant: entry.tenant)
-        if mayBeArchived(name, tenant: entry.tenant) { conversation.load.requestedAt = position.now.microseconds }
-        return conversation
-    }
-
-    func emptyConversation(_ name: ConversationName, tenant: String) -> ConversationRecord {
+    private func newConversation(_ name: ConversationName) -> ConversationRecord {
         var conversation = ConversationRecord()
         conversation.incarnation = currentRevision.rawValue
-        conversation.changedRevision = currentRevision.rawValue
-        conversation.generation = UInt32(generation)
-        conversation.firstResidentTurn = 1
-        conversation.progress.turnsEnd = 1
-        conversation.tenant = tenant
+        conversation.tenant = entry.tenant
         conversation.name = name
         conversation.createdWall = entry.wallTime
         return conversation
@@ -105,8 +88,7 @@ extension ClusterState {
             turn.number >= conversation.lastStartedTurn, turn.number > conversation.lastCommittedTurn,
             conversation.queuedTurns.allSatisfy({ $0 > turn.number })
         else { return .conversation(.superseded) }
-        if awaitsLoad(conversation) { return .conversation(.notLoaded) }
-        return isLost(conversation) ? .conversation(.stateLost) : nil
+        return nil
     }
 
     mutating func resumeTurn(of key: TaskKey) {
@@ -129,7 +111,6 @@ extension ClusterState {
             change.state.problem(limit: ConversationLimits.stateBytes) == nil,
             change.items.allSatisfy({ !$0.isEmpty && $0.problem(limit: limit) == nil })
         else { return .invalid(field: "conversation") }
-        if let known = turn(of: key)?.conversation, awaitsLoad(known) { return .conversation(.notLoaded) }
         return change.length == 0 || mayConversationsGrow ? nil : .conversation(.full)
     }
 
@@ -137,7 +118,7 @@ extension ClusterState {
     mutating func commitTurn(of key: TaskKey, _ change: ConversationChange) {
         guard var conversation = turn(of: key)?.conversation else { return }
         if change.hasState { conversation.state = keep(change.state) }
-        if change.replacesHistory { conversation.clearHistory() }
+        if change.replacesHistory { conversation.historyStart = conversation.historyEnd }
         for item in change.items { appendHistoryItem(item, to: &conversation) }
         conversation.lastCommittedTurn = conversation.runningTurn
         putConversation(conversation)
@@ -152,10 +133,6 @@ extension ClusterState {
         let hasCommitted = number == conversation.lastCommittedTurn
         turn.statusCode = TaskStatusCode(rawValue: Int(status.rawValue)) ?? .failed
         turn.endedWall = entry.wallTime
-        // A restore has adopted the outcome of a turn whose commit is not in this log.
-        if status == .completed, !hasCommitted, awaitsLoad(conversation) {
-            conversation.lostRevision = currentRevision.rawValue
-        }
         if number == conversation.runningTurn {
             conversation.runningTurn = 0
             // A task that is still being restored has fewer checkpoints than the copy from its earlier failure.
@@ -168,15 +145,11 @@ extension ClusterState {
         }
         putTurn(turn, of: &conversation)
         dropCopiedCheckpoints(of: &conversation, keeping: hasCommitted ? 0 : ConversationLimits.unfinishedTurns)
-        restartIdlePeriod(of: &conversation)
-        markActive(&conversation)
-        putConversation(conversation)
-    }
-
-    func restartIdlePeriod(of conversation: inout ConversationRecord) {
-        let seconds = agent(tenant: conversation.tenant, id: conversation.name.agent)?.record.spec.idleSeconds ?? 0
+        let seconds = agent(tenant: key.tenant, id: conversation.name.agent)?.record.spec.idleSeconds ?? 0
         conversation.expiresAt =
             seconds == 0 ? 0 : position.now.adding(milliseconds: UInt64(seconds) * 1_000).microseconds
+        markActive(&conversation)
+        putConversation(conversation)
     }
 
     private func copyCheckpoints(of key: TaskKey, to turn: inout TurnRecord) {
@@ -209,7 +182,7 @@ extension ClusterState {
 extension TaskSpec {
     /// A turn is one step for a worker, and only its conversation decides when it starts.
     fileprivate var canBeTurn: Bool {
-        isTurn && steps.count == 1 && hasWorkerSteps && autoExecute && dependsOn.isEmpty
+        isTurn && steps.count == 1 && hasWorkerSteps && autoExecute && dependsOn.isEmpty && !hasLineage
     }
 }
 

@@ -94,7 +94,6 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
     case rejected = 7
     case `internal` = 8
     case diverged = 9
-    case stateLost = 10
 
     public var name: String {
         switch self {
@@ -107,7 +106,6 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
         case .rejected: "rejected"
         case .internal: "internal"
         case .diverged: "diverged"
-        case .stateLost: "state_lost"
         }
     }
 }

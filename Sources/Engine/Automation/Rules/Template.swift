@@ -105,7 +105,7 @@ enum Template {
         return bytes
     }
 
-    static func paths(in template: JSONValue) -> [String] {
+    private static func paths(in template: JSONValue) -> [String] {
         guard let text = template.stringValue else {
             return (template.arrayValue ?? template.members.map(\.value)).flatMap { paths(in: $0) }
         }

@@ -41,14 +41,13 @@ def conditions_of(topics: Iterable[str], children: Iterable[str], when: When | N
 
 
 def approval_conditions(
-    name: str, subject: str | None, details: Mapping[str, object], timeout: When | None, is_public: bool
+    name: str, subject: str | None, details: Mapping[str, object], timeout: When | None
 ) -> dict[str, Any]:
     if not name or name != clean(name, NAME_BYTES):
         raise invalid_name(name)
     stored = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
     conditions = {} if timeout is None else conditions_of((), (), timeout)
-    audience = {"public": True} if is_public else {}
-    return conditions | {"approval": {"name": name, "subject": subject or name, "details": stored, **audience}}
+    return conditions | {"approval": {"name": name, "subject": subject or name, "details": stored}}
 
 
 def name_of(verb: str, conditions: dict[str, Any]) -> str:

@@ -22,7 +22,6 @@ extension Act {
         address = origin.address
         requestID = origin.requestID
         if case .apiKey(let id)? = principal?.credential { details = "with the key \(id)" }
-        if let id = principal?.conversationToken { details = "with \(ConversationTokenRecord.sender(id))" }
     }
 }
 
@@ -46,14 +45,7 @@ extension Command.OneOf_Body {
         case .taskDeleted(let command): "task/\(command.taskID)"
         case .stepDecided(let command): "task/\(command.taskID)/\(command.stepID)"
         case .deadLetterPurged(let command): "task/\(command.taskID)"
-        case .conversationDeleted(let command): "conversation/\(command.name.digest)"
-        case .conversationLossAccepted(let command):
-            command.hasName ? "conversation/\(command.name.digest)" : "conversations"
-        case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,
-            .tasksErased:
-            ""
-        case .conversationTokenCreated(let command): "agent/\(command.spec.name.agent)"
-        case .conversationTokensEnded(let command): "agent/\(command.name.agent)"
+        case .conversationDeleted(let command): "conversation/\(command.incarnation)"
         case .agentDefined(let command): "agent/\(command.agentID)"
         case .agentRemoved(let command): "agent/\(command.agentID)"
         case .breakerOpened(let command): "provider/\(command.providerID)"

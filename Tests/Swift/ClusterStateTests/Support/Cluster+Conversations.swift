@@ -76,8 +76,7 @@ extension Cluster {
     @discardableResult
     mutating func deleteConversation(_ name: ConversationName = .chat()) throws -> Applied {
         var command = ConversationDeleted()
-        command.name = name
-        command.requestedBy = name.user
+        command.incarnation = conversation(name)?.incarnation ?? 0
         return try request(.conversationDeleted(command))
     }
 }
