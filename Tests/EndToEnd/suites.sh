@@ -35,7 +35,7 @@ prepare_suite() {
     Dashboard)
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages
-      add_test_packages playwright axe-playwright-python oidc-provider-mock
+      add_test_packages playwright axe-playwright-python oidc-provider-mock openai
       install_amas_package ;;
     Frameworks)
       local frameworks=(openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[mcp,openai]'
@@ -43,7 +43,7 @@ prepare_suite() {
       install_python newest-frameworks --constraint "$project/Tests/EndToEnd/Frameworks/newest-constraints.txt" \
         pytest "${frameworks[@]}"
       export TEST_NEWEST_FRAMEWORKS=$python
-      add_test_packages "${frameworks[@]}"
+      add_test_packages "${frameworks[@]}" ag-ui-protocol
       export FASTMCP_CHECK_FOR_UPDATES=off PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS=1
       install_amas_package ;;
     Gateway)

@@ -155,6 +155,10 @@ AmasJournalDropped:
   amas_journal_dropped_checkpoints_total: "5+0"
 AmasPostgresLostWrites:
   amas_postgres_lost_total{kind="model_calls"}: ["0+0", "0 0 1+0"]
+AmasConversationMemoryHigh:
+  amas_conversation_budget_used_ratio: ["0.69+0", "0.7+0"]
+AmasConversationWritesLost:
+  amas_conversation_gaps_total: ["1+0", "0+1"]
 AmasBudgetNearlySpent:
   amas_budget_used_ratio{holder="team/billing",period="daily"}: ["0.79+0", "0.8+0"]
 AmasUsageDropped:

@@ -111,7 +111,12 @@ public struct Dispatcher: Sendable {
     /// The documents to start now, which it marks as running.
     private func due(in name: String, _ slots: inout DispatchSlots) -> [(StoredDocument, Plan)] {
         let (state, now) = (automation.log.state, automation.now)
-        let due = Array(state.documents(tenant, in: name).prefix { $0.record.dueWall <= now })
+        var due = Array(state.documents(tenant, in: name).prefix { $0.record.dueWall <= now })
+        if name == DocumentName.events(from: DocumentName.tasks) {
+            // The events of one conversation have the same tag, and are processed one at a time.
+            var seen: Set<[String]> = []
+            due = due.filter { $0.record.tags.isEmpty || seen.insert($0.record.tags).inserted }
+        }
         guard !due.isEmpty, let plan = plan(for: name, in: state), plan.notBefore <= now else { return [] }
         let started = slots.start(among: due.map(\.id), plan.policy, at: .now)
         return started.isEmpty ? [] : due.filter { started.contains($0.id) }.map { ($0, plan) }

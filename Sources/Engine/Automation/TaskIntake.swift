@@ -8,6 +8,9 @@ public import Storage
 public protocol TaskIntake: Sendable {
     /// - Parameter body: as for `POST /api/v1/tasks`.
     func prepare(_ body: JSONValue, for principal: Principal) async throws(AutomationError) -> PreparedTask
+    /// - Parameter message: as for `POST /api/v1/agents/{agent}/conversations/{key}/messages`.
+    func prepare(_ message: JSONValue, to name: ConversationName, for principal: Principal)
+        async throws(AutomationError) -> SubmitTask
     /// Throws `notFound` if the task does not exist.
     func task(_ id: String) async throws(AutomationError) -> (task: StoredTask, findings: TaskFindings)
     /// How these tasks have ended, as far as PostgreSQL knows.

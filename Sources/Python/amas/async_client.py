@@ -63,8 +63,11 @@ class AsyncConversation:
 
     send = _awaitable(Conversation.send)
     ask = _awaitable(Conversation.ask)
+    token = _awaitable(Conversation.token)
+    revoke_tokens = _awaitable(Conversation.revoke_tokens)
     state = _awaitable(Conversation.state)
     history = _awaitable(Conversation.history)
+    accept_loss = _awaitable(Conversation.accept_loss)
     delete = _awaitable(Conversation.delete)
 
 

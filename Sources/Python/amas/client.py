@@ -82,7 +82,7 @@ class Task(dict[str, Any]):
 
     @property
     def error(self) -> str | None:
-        details = self["error_details"]
+        details = self.get("error_details")
         return str(details["message"] or details["reason"]) if details else None
 
 
@@ -422,9 +422,26 @@ class Conversation:
                 break
         return items[:last]
 
+    def accept_loss(self) -> None:
+        """Lets a conversation whose turns fail with `state_lost` continue from the state that is left."""
+        self._request("POST", self._path("/accept-loss"))
+
     def delete(self) -> None:
         """Erases the state, the history and the turns, if there are any. The key then starts empty."""
         self._request("DELETE", self._path(""))
+
+    def token(self, /, seconds: int = 3_600, **limits: float) -> str:
+        """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`."""
+        return str(self._post_name("/auth/conversation-tokens", seconds=seconds, **limits)["token"])
+
+    def revoke_tokens(self) -> None:
+        """Ends all tokens of this conversation, and their open streams. Their turns go on."""
+        self._post_name("/auth/conversation-tokens/revoke")
+
+    def _post_name(self, path: str, **fields: object) -> Any:
+        body = encode({"agent": self.agent, "key": self.key, **self._owner, **fields})
+        retry = within(self._client._retry_seconds)
+        return self._client._transport.call("POST", path, body, timeout=REQUEST_SECONDS, retry=retry)
 
     def _send(self, message: dict[str, object], key: str | None, wait: int) -> Task:
         headers = {"Idempotency-Key": key or uuid.uuid4().hex}

@@ -10,6 +10,7 @@ import time
 import uuid
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from concurrent.futures import Executor
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
@@ -32,6 +33,7 @@ from ._waits import approvals, operations
 from ._waits.conditions import When, seconds_of
 from ._waits.operations import Operations
 from ._worker import proxy
+from ._worker.tool_calls import PublicTools, ToolCall, describing
 from .checkpoint import Checkpoint, FrameworkCheckpoint, Key
 from .client import Task
 from .errors import Interrupted, NonRetryableError
@@ -76,6 +78,9 @@ class Context(Opaque):
         self.deadline: str | None = job["deadline"]
         self.budget_left_usd: float | None = job["budget_left_usd"]
         self.traceparent: str | None = job["traceparent"]
+        # Whether this is a turn that conversation tokens may read.
+        self.is_public: bool = bool((job.get("conversation") or {}).get("public"))
+        self._public_tools: PublicTools = PublicTools()
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
 
     @property
@@ -85,7 +90,7 @@ class Context(Opaque):
 
     @property
     def sender(self) -> str:
-        """Who has sent the message. The cluster sets it."""
+        """Who has sent the message: a user's name, `rule:ID`, `task:ID` or `token:ID`. The cluster sets it."""
         return self._require_turn().sender
 
     @property
@@ -226,6 +231,12 @@ class Context(Opaque):
 
         return emit
 
+    def tool_call(
+        self, name: str, arguments: object = None, *, public: bool = False
+    ) -> AbstractContextManager[ToolCall]:
+        """A `with` block that chats show as a tool call: its name, and with `public` its arguments and `result`."""
+        return describing(self.emit, self._attempt.branch(), name, arguments, public)
+
     def step(
         self,
         name: str | Checkpoint,
@@ -265,13 +276,17 @@ class Context(Opaque):
         *,
         timeout: When | None = None,
         catch_rejection: bool = False,
+        public: bool = False,
     ) -> Approval:
         """Returns if a user has approved this request with these details.
 
         Otherwise it raises `Interrupted` and frees the slot. After the approval, the agent runs again from its start.
         A rejection or the timeout fails the step, or with `catch_rejection` raises `Rejected`.
+        With `public`, the holder of a conversation token sees the request of a public turn, and may decide it.
         """
         terms: dict[str, object] = {"return_rejection": True} if catch_rejection else {}
+        if public:
+            terms["public"] = True
         if timeout is not None:
             terms["timeout_seconds"] = max(1, math.ceil(seconds_of(timeout)))
         granted = approvals.request(self._attempt, self._steps.store, name, subject, details or {}, terms, _caller(1))
@@ -284,9 +299,10 @@ class Context(Opaque):
         details: Mapping[str, object] | None = None,
         *,
         timeout: When | None = None,
+        public: bool = False,
     ) -> Approval:
         """Waits for a user's decision while the other branches go on. A rejection or the timeout raises `Rejected`."""
-        return self._operations.run(operations.approval(name, subject, details, timeout, Approval), _caller(1))
+        return self._operations.run(operations.approval(name, subject, details, timeout, public, Approval), _caller(1))
 
     def aapproval(
         self,
@@ -295,9 +311,11 @@ class Context(Opaque):
         details: Mapping[str, object] | None = None,
         *,
         timeout: When | None = None,
+        public: bool = False,
     ) -> Coroutine[Any, Any, Approval]:
         """If it is cancelled, the request is withdrawn."""
-        return self._operations.run_async(operations.approval(name, subject, details, timeout, Approval), _caller(1))
+        operation = operations.approval(name, subject, details, timeout, public, Approval)
+        return self._operations.run_async(operation, _caller(1))
 
     def delay(self, when: When, /) -> None:
         """Waits durably and without a slot: for seconds or a `timedelta`, or until a `datetime` with a time zone."""
@@ -348,6 +366,16 @@ class Context(Opaque):
         **fields: object,
     ) -> Coroutine[Any, Any, str]:
         return self._operations.run_async(operations.spawn(task_type, parameters, detached, fields), _caller(1))
+
+    def send_to_conversation(self, value: object, **fields: object) -> str:
+        """In a descendant of a turn, sends a message to that conversation once, and returns the new turn's ID.
+
+        The turn is a detached child of this task.
+        """
+        return self._operations.run(operations.send_to_conversation(value, fields), _caller(1))
+
+    def asend_to_conversation(self, value: object, **fields: object) -> Coroutine[Any, Any, str]:
+        return self._operations.run_async(operations.send_to_conversation(value, fields), _caller(1))
 
     def cancel(self, child: str) -> None:
         """Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does."""

@@ -115,6 +115,8 @@ class Worker:
         /,
         *,
         conversation: bool = ...,
+        public_tools: Sequence[str] = ...,
+        public_approvals: Sequence[str] = ...,
         replay_model_calls: bool = ...,
         child_task_types: Sequence[str] = ...,
         cancel_grace_seconds: int = ...,
@@ -128,6 +130,8 @@ class Worker:
         If it exists and lacks `replay_model_calls`, `child_task_types` or `cancel_grace_seconds`, it does not run.
 
         With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
+        The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
+        and decides the approvals of those in `public_approvals`.
         """
         definitions.validate(definition)
 

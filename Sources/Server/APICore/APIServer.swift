@@ -52,7 +52,13 @@ public final class APIServer: Sendable {
                 nodeName: configuration.showsNode ? context.cluster.name(of: context.cluster.identity.node) : nil)
             return Listener(address: address, responder: responder)
         }
-        let routes = groups.flatMap { $0.routes }
+        var routes = groups.flatMap { $0.routes }
+        for handler in groups.flatMap({ $0.tokenHandlers }) {
+            guard let index = routes.firstIndex(where: { $0.operation == handler.operation }) else {
+                preconditionFailure("no route has the operation \(handler.operation)")
+            }
+            routes[index].tokenHandler = handler
+        }
         let address = PeerAddress(host: configuration.host, port: configuration.port)
         if let administration = configuration.administration {
             listeners = [listener(address, routes.filter { !$0.isAdministrative }), listener(administration, routes)]

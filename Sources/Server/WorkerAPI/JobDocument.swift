@@ -18,7 +18,7 @@ struct JobDocument {
     private let instructions: Instructions?
     private let features: [String]
     private let agent: AgentSpec?
-    private let turn: (key: String, number: UInt32)?
+    private let turn: (key: String, number: UInt32, isPublic: Bool)?
     private let deadline: WallTime?
     private let budgetLeft: UInt64?
     /// The task's parameters, with the step's own on top.
@@ -34,7 +34,9 @@ struct JobDocument {
         let (key, record) = (job.task.key, job.task.record)
         (self.job, self.lease) = (job, lease)
         agent = state.agent(tenant: key.tenant, id: job.plan.agent)?.record.spec
-        turn = state.turn(of: key).map { (key: $0.conversation.name.key, number: $0.turn.number) }
+        turn = state.turn(of: key).map {
+            (key: $0.conversation.name.key, number: $0.turn.number, isPublic: $0.turn.isPublic)
+        }
         deadline = state.deadlineWall(of: record).map { WallTime(unsigned: $0) }
         instructions = state.instructions(ofStep: job.record.step, of: job.task)
         features = state.supportsWorkerVersions ? ["divergence", "tool_spans"] : []
@@ -138,6 +140,7 @@ struct JobDocument {
                     json.object { json in
                         json.field("key", turn.key)
                         json.field("turn", turn.number)
+                        if turn.isPublic { json.field("public", true) }
                     }
                 }
                 json.field("deferred", isDeferred)

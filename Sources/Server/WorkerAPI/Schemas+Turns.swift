@@ -19,7 +19,7 @@ extension Schemas {
         ),
     ]
 
-    static let jobConversation: JSONValue = record(["key": string, "turn": integer])
+    static let jobConversation: JSONValue = record(["key": string, "turn": integer], optional: ["public": boolean])
 
     static let conversationChange: JSONValue = object(
         [

@@ -5,7 +5,7 @@ import JSON
 
 extension Schemas {
     static let waits: [NamedSchema] = [
-        ("WorkWait", workWait), ("WorkSpawn", workSpawn),
+        ("WorkWait", workWait), ("WorkSpawn", workSpawn), ("WorkSend", workSend),
         ("WaitStatus", record(["ready": boolean, "value": waitOutcome, "seconds_left": nullable(number)])),
         ("WorkChildren", underLease(["task_ids": boundedList(of: childID, 1...WorkRoutes.childrenPerRead)])),
         ("ChildOutcomes", record(["tasks": list(of: ["anyOf": [childOutcome, ["type": "null"]]])])),
@@ -35,7 +35,10 @@ extension Schemas {
         ])
 
     private static let awaitedApproval: JSONValue = object(
-        ["name": checkpointName, "subject": text(1...Limits.version1.messageBytes), "details": ["type": "object"]],
+        [
+            "name": checkpointName, "subject": text(1...Limits.version1.messageBytes), "details": ["type": "object"],
+            "public": boolean,
+        ],
         required: ["name"], isClosed: true)
 
     private static let waitOutcome: JSONValue = nullable(
@@ -54,6 +57,16 @@ extension Schemas {
                 "description": .string("These fields of NewTask: " + ChildSubmission.fields.joined(separator: ", ")),
             ],
         ], optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds, "detached": boolean])
+
+    private static let workSend: JSONValue = underLease(
+        [
+            "name": checkpointName,
+            "message": [
+                "type": "object",
+                "description": .string(
+                    "These fields of NewTurn: " + ChildSubmission.reportFields.joined(separator: ", ")),
+            ],
+        ], optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds])
 
     private static let childOutcome: JSONValue = childRecord(with: [
         "result": anything, "summary": nullable(string), "error_details": anything,

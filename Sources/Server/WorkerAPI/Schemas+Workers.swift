@@ -98,7 +98,7 @@ extension Schemas {
             ["name": string, "call": nullable(string), "sequence": integer],
             optional: [
                 "value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean,
-                "discarded": boolean,
+                "discarded": boolean, "follows_dropped_message": boolean,
             ]))
 
     static let notedParts = list(of: record(["name": string, "note": string]))
@@ -185,6 +185,7 @@ extension Schemas {
                 [
                     "name": checkpointName, "subject": text(1...Limits.version1.messageBytes),
                     "details": ["type": "object"], "timeout_seconds": waitSeconds, "return_rejection": boolean,
+                    "public": boolean,
                 ],
                 required: ["name"], isClosed: true),
             "release": ["const": true], "wait": boundedList(of: checkpointName, 1...Limits.version1.waitsPerSuspension),

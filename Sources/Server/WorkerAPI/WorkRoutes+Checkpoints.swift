@@ -165,6 +165,7 @@ extension CheckpointView {
         json.field("call", details.call.isEmpty ? nil : details.call)
         json.field("sequence", record.sequence)
         if record.isDiscarded { json.field("discarded", true) }
+        if record.followsDroppedMessage { json.field("follows_dropped_message", true) }
         switch details.contentCode {
         case .value where content == nil: json.field("value_bytes", max(record.value.length, details.file.length))
         case .value: json.field("value", raw: content)

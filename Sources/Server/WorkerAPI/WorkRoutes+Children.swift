@@ -12,6 +12,11 @@ import Telemetry
 import Workers
 
 extension WorkRoutes {
+    /// The field of a request that describes the child.
+    private enum ChildField: String {
+        case task, message
+    }
+
     static let childrenPerRead = 200
     /// A response ends before the child that would take it past this, unless that is the first.
     private static let childPageBytes = 4 << 20
@@ -20,22 +25,38 @@ extension WorkRoutes {
     func spawn(_ call: Call) async throws(Problem) -> Answer {
         let body = try JSONNode.object(
             call.body, fields: ["lease", "name", "call", "started", "task", "detached"], limits)
+        return try await spawn(from: .task, of: body, call)
+    }
+
+    /// `POST /api/v1/work/send`
+    func sendToConversation(_ call: Call) async throws(Problem) -> Answer {
+        let body = try JSONNode.object(
+            call.body, fields: ["lease", "name", "call", "started", "message"], limits, opaque: ["message"])
+        return try await spawn(from: .message, of: body, call)
+    }
+
+    private func spawn(from field: ChildField, of body: JSONNode, _ call: Call) async throws(Problem) -> Answer {
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
         var command = ChildSpawned()
         command.name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
         command.call = fields.text("call", 0...Limits.version1.callBytes) ?? ""
-        command.child.isDetached = fields.flag("detached") ?? false
+        command.child.isDetached = fields.flag("detached") ?? (field == .message)
         let started = fields.secondsOfLease("started")
         try fields.check()
-        guard let task = body["task"] else { throw .invalid("task", "is required") }
+        guard let content = body[field.rawValue] else { throw .invalid(field.rawValue, "is required") }
         let step = try await lease(text, call)
         command.holder = step.token.holder
         command.startedWall = started.map(step.job.wall) ?? 0
         try await Problem.reporting {
             try step.requireProtocolTwo(for: "a child")
             guard step.checkpoint(named: command.name)?.hasChild != true else { return }
-            try await start(task, as: command, under: step, call)
+            let child =
+                switch field {
+                case .task: try await children.prepare(content, of: call, under: step.job)
+                case .message: try await children.prepare(report: content, of: call, under: step.job)
+                }
+            try await start(child, as: command, under: step)
         }
         guard let row = step.checkpoint(named: command.name) else { throw Problem(step.staleLease) }
         guard row.hasChild else { throw .invalid("name", "is taken by a checkpoint that is not a child") }
@@ -46,12 +67,12 @@ extension WorkRoutes {
     }
 
     private func start(
-        _ task: JSONNode, as request: ChildSpawned, under step: LeasedStep, _ call: Call
+        _ child: (task: SubmitTask, call: Call), as request: ChildSpawned, under step: LeasedStep
     ) async throws(Problem) {
-        let child = try await children.prepare(task, of: call, under: step.job)
         var command = request
         command.child.taskID = child.task.taskID
         command.spec = child.task.spec
+        if child.task.hasTurn { command.turn = child.task.turn }
         try await Problem.reporting { try step.refuseDeadlock(spawning: command) }
         let outcome: Outcome
         do throws(RequestError) {
@@ -68,6 +89,9 @@ extension WorkRoutes {
                 "a task can start \(Limits.version1.childrenPerTask) children; let its children start the rest")
         case .rejected(.invalid(field: "lineage")):
             throw Problem(.tooLarge, "a task can have \(Limits.version1.ancestors) ancestors")
+        case .rejected(.conversation(.unknown)): throw .invalid("message", "the conversation was deleted")
+        case .rejected(.conversation(.tooManyTurns)):
+            throw Problem(.overloaded, ConversationRefusal.tooManyTurns.explanation)
         case .rejected(let rejection): throw Problem(step.error(for: rejection, of: .childSpawned(command)))
         case .done(let count): spawned.increment(by: Int(count))
         case .task, .replayed: throw Problem(.internal)

@@ -129,7 +129,7 @@ extension WorkRoutes {
 
     private func request(_ approval: JSONNode, _ call: Call) throws(Problem) -> ApprovalRequested {
         var fields = try approval.fields(
-            ["name", "subject", "details", "timeout_seconds", "return_rejection"], at: "approval")
+            ["name", "subject", "details", "timeout_seconds", "return_rejection", "public"], at: "approval")
         var request = ApprovalRequested()
         request.name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
         let subject = fields.text("subject", 1...Limits.version1.messageBytes) ?? request.name
@@ -145,6 +145,10 @@ extension WorkRoutes {
             request.timeoutMilliseconds = max(1, UInt64(seconds * 1_000))
         }
         request.returnsRejection = fields.flag("return_rejection") ?? false
+        request.isPublic = fields.flag("public") ?? false
+        if request.isPublic {
+            try cluster.state.require(version: ClusterState.conversationsSince, for: "approval.public")
+        }
         try fields.check(within: "approval")
         return request
     }

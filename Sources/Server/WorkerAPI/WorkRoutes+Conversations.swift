@@ -11,7 +11,11 @@ extension WorkRoutes {
         let conversation: ConversationRecord
         let turn: TurnRecord
         let state: ClusterState
+
+        var found: FoundConversation { FoundConversation(conversation, in: state) }
     }
+
+    private var conversations: ConversationReader { ConversationReader(context, journal: journal) }
 
     /// `POST /api/v1/work/conversation`
     func readConversation(_ call: Call) async throws(Problem) -> Answer {
@@ -22,7 +26,7 @@ extension WorkRoutes {
         let message = try await leased.state.bytes(of: leased.turn.message)
         let value = try await leased.state.bytes(of: leased.conversation.state)
         var unfinished: [[UInt8]] = []
-        for turn in leased.state.unfinishedTurns(of: leased.conversation, before: leased.turn.number) {
+        for turn in try await conversations.unfinishedTurns(of: leased.found, before: leased.turn.number) {
             unfinished.append(try await document(ofUnfinished: turn, in: leased.state))
         }
         return .json { json in
@@ -45,7 +49,7 @@ extension WorkRoutes {
         let limit = fields.integer("limit", 1...Int64(HistoryPage.requestedItems.upperBound)).map { Int($0) }
         try fields.check()
         let leased = try await leasedTurn(text, call)
-        return try await HistoryPage.read(leased.conversation, start: Int(start ?? 0), limit: limit, in: leased.state)
+        return try await HistoryPage.read(leased.found, start: Int(start ?? 0), limit: limit, with: conversations)
             .answer
     }
 
@@ -57,6 +61,7 @@ extension WorkRoutes {
         guard let (conversation, turn) = state.turn(of: step.key), !conversation.hasErasure,
             turn.number > conversation.lastCommittedTurn
         else { throw Problem(step.staleLease) }
+        guard !state.awaitsLoad(conversation) else { throw Problem(Rejection.conversation(.notLoaded)) }
         return LeasedTurn(conversation: conversation, turn: turn, state: state)
     }
 

@@ -88,9 +88,10 @@ extension WorkRoutes {
             throw .invalid("approval", "cannot be combined with topics or children; use a wait for each")
         }
         let bounds = Limits.version1
-        var fields = try approval.fields(["name", "subject", "details"], at: "approval")
+        var fields = try approval.fields(["name", "subject", "details", "public"], at: "approval")
         let name = fields.requiredText("name", 1...bounds.checkpointNameBytes)
         let subject = fields.text("subject", 1...bounds.messageBytes) ?? name
+        command.isPublic = fields.flag("public") ?? false
         try fields.check(within: "approval")
         command.wait.approval.name = name
         command.subject = redact(subject).cut(toBytes: bounds.messageBytes)

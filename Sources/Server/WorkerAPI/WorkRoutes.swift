@@ -114,6 +114,11 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 "spawn", "spawn_child", "Start a child task, and store its ID as a checkpoint.", body: "WorkSpawn",
                 [.init(200, "The value has the child's task_id.", schema: "Checkpoint"), stale], spawn),
             route(
+                "send", "send_to_conversation",
+                "Send a message to the conversation that the task descends from, and store the turn's ID as a checkpoint.",
+                body: "WorkSend", [.init(200, "The value has the turn's task_id.", schema: "Checkpoint"), stale],
+                sendToConversation),
+            route(
                 "children", "read_children", "Get the status and the results of some children.", body: "WorkChildren",
                 [.init(200, "The first of the children, in order.", schema: "ChildOutcomes"), stale, lost], readChildren
             ),

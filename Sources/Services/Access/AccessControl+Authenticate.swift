@@ -19,12 +19,13 @@ extension AccessControl {
     }
 
     /// Whether somebody may have been shut out long ago without a word of it here.
-    private var isIsolated: Bool {
+    var isIsolated: Bool {
         guard let duration = silence() else { return true }
         return duration >= .seconds(configuration.isolatedSeconds)
     }
 
     public func current(_ principal: Principal) -> Principal? {
+        if let id = principal.conversationToken { return holder(ofToken: id) }
         switch principal.credential {
         case .operatorKey: return principal
         case .lease: return nil

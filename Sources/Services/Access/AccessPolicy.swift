@@ -3,11 +3,15 @@ public protocol AccessPolicy: Sendable {
     /// - Parameter authorization: the value of the header `Authorization`.
     func authenticate(_ authorization: String?, from origin: Origin) -> Result<Principal, AccessRefusal>
 
+    func holder(of token: ConversationToken) -> Result<Principal, AccessRefusal>
+
     /// What a caller may do by now, for connections that stay open; nil once it is out. Costs a look at the state.
     func current(_ principal: Principal) -> Principal?
 }
 
 extension AccessPolicy {
+    public func holder(of token: ConversationToken) -> Result<Principal, AccessRefusal> { .failure(.invalid) }
+
     /// Of a policy that lets nobody out again.
     public func current(_ principal: Principal) -> Principal? { principal }
 }

@@ -72,6 +72,33 @@ public struct SecretVault: Sendable {
         return try await keyring().open(sealed.bytes, keyID: sealed.keyID, context: Array(context.utf8))
     }
 
+    /// Seals many values with one read of the keyring.
+    public func seal(_ values: [(plain: [UInt8], context: String)]) async throws(SecretError) -> [SealedBytes] {
+        guard await hasKeyring else { return values.map { SealedBytes(keyID: "", bytes: $0.plain) } }
+        let keyring = try await keyring()
+        return values.map { value in
+            let (keyID, bytes) = keyring.seal(value.plain, context: Array(value.context.utf8))
+            activity.recordUse(of: keyID)
+            return SealedBytes(keyID: keyID, bytes: bytes)
+        }
+    }
+
+    /// Opens many values with one read of the keyring. Each can fail by itself.
+    public func open(
+        _ values: [(sealed: SealedBytes, context: String)]
+    ) async throws(SecretError) -> [Result<[UInt8], SecretError>] {
+        guard values.contains(where: { !$0.sealed.keyID.isEmpty }) else {
+            return values.map { .success($0.sealed.bytes) }
+        }
+        let keyring = try await keyring()
+        return values.map { sealed, context in
+            Result { () throws(SecretError) -> [UInt8] in
+                guard !sealed.keyID.isEmpty else { return sealed.bytes }
+                return try keyring.open(sealed.bytes, keyID: sealed.keyID, context: Array(context.utf8))
+            }
+        }
+    }
+
     /// Seals the same value with the first key. Unlike `seal`, it fails without a keyring file.
     public func reseal(_ sealed: SealedBytes, context: String) async throws(SecretError) -> SealedBytes {
         try await encrypt(try await open(sealed, context: context), context: Array(context.utf8))

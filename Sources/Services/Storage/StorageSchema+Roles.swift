@@ -28,6 +28,9 @@ extension StorageSchema {
                 ('graph_projection', 'SELECT INSERT UPDATE'),
                 ('task_journal', 'SELECT INSERT UPDATE DELETE'), ('task_resumes', 'SELECT INSERT DELETE'),
                 ('task_streams', 'SELECT INSERT DELETE'),
+                ('conversation_archive', 'SELECT INSERT UPDATE'), ('conversations', 'SELECT INSERT UPDATE'),
+                ('conversation_rows', 'SELECT INSERT UPDATE DELETE'), ('conversation_erasures', 'SELECT INSERT DELETE'),
+                ('task_erasures', 'SELECT INSERT UPDATE DELETE'),
                 ('write_receipts', 'SELECT INSERT UPDATE'), ('write_losses', 'SELECT INSERT DELETE'),
                 ('usage_series', 'SELECT INSERT UPDATE DELETE'), ('usage_calls', 'SELECT INSERT DELETE'),
                 ('usage_rollups', 'SELECT INSERT UPDATE DELETE')

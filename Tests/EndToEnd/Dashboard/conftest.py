@@ -12,7 +12,8 @@ ROLES = ["viewer", "user", "analyst", "manager", "cluster_admin"]
 
 
 def pytest_collection_modifyitems(items):
-    items.sort(key=lambda item: "empty_cluster" not in item.name)
+    """The example's test kills the leader, so it runs last."""
+    items.sort(key=lambda item: ("empty_cluster" not in item.name, item.path.name == "test_browser_chat.py"))
 
 
 @pytest.fixture(scope="session")

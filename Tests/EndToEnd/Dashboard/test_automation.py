@@ -126,6 +126,22 @@ def test_saving_a_rule_in_its_form_changes_nothing(page, cluster):
     assert {name: saved[name] for name in (*fields, "enabled")} == {**fields, "enabled": False}
 
 
+def test_the_form_changes_the_conversation_of_a_rule(page, cluster):
+    cluster.api("POST", "/agents", {"name": "triage_chat", "queue": "triage_chat", "conversation": True})
+    conversation = {"agent": "triage_chat", "key": "all", "value": {"id": "{{task.id}}"}, "budget_usd": 2}
+    rule = {"name": "chat", "enabled": False, "source": "tasks", "events": ["task.failed"]}
+    cluster.api("POST", "/rules", {**rule, "conversation": conversation})
+    log_in(page, "/ui/rules", "admin")
+    expect(page.get_by_role("row", name="chat")).to_contain_text("a conversation of triage_chat")
+    page.get_by_role("button", name="Edit chat").click()
+    page.get_by_label("Conversation key").fill("{{task.type}}")
+    confirm(page, "Save")
+    saved = cluster.api("GET", "/rules/chat")
+    cluster.api("DELETE", "/rules/chat")
+    cluster.api("DELETE", "/agents/triage_chat")
+    assert saved["conversation"] == {**conversation, "key": "{{task.type}}"}
+
+
 def test_the_form_of_a_schedule_shows_its_interval_with_a_unit(page, cluster):
     task = {"title": "T", "task_type": "code_analysis", "parameters": {"code": "x = 1"}}
     cluster.api("POST", "/schedules", {"name": "often", "every_seconds": 5_400, "task": task})

@@ -63,6 +63,13 @@ def test_an_administrator_reads_continues_and_deletes_a_conversation(page, clust
     expect(page.get_by_role("article", name="Turn 3").get_by_text("2: stream")).to_have_count(1)
     expect(page.get_by_role("region", name="State", exact=True)).to_contain_text('"turns": 2')
 
+    token = command(cluster, "conversations", "token", agent, KEY).strip()
+    assert cluster.api("GET", "/chat/ai-sdk/messages", token=token) == {"messages": []}
+    page.get_by_role("button", name="Revoke tokens").click()
+    page.get_by_role("dialog").get_by_role("button", name="Revoke tokens").click()
+    expect(page.get_by_text("The tokens are revoked.")).to_be_visible()
+    assert cluster.send("GET", "/api/v1/chat/ai-sdk/messages", token=token).status == 401
+
     page.get_by_role("button", name="Delete").click()
     page.get_by_role("dialog").get_by_role("button", name="Delete").click()
     expect(page.get_by_role("heading", name="Conversations")).to_be_visible()

@@ -1,8 +1,10 @@
 """Each framework's memory in a conversation."""
 
+import asyncio
 import contextlib
 import json
 import operator
+import threading
 from typing import Annotated, TypedDict
 
 import agents
@@ -14,6 +16,7 @@ from amas.adapters.langgraph import ConversationSaver
 from amas.adapters.openai_agents import ConversationSession
 from amas.adapters.pydantic_ai import Durability, gateway_model
 from amas.testing import Environment
+from harness import eventually
 from langchain_core.messages import HumanMessage, RemoveMessage
 from langgraph.channels.delta import DeltaChannel
 from langgraph.channels.transcript import TranscriptChannel
@@ -226,3 +229,55 @@ def test_threads_that_a_replay_would_lose_are_refused(converse):
     assert "read-only" in chat.send("step").error
     assert "checkpointer=True" in chat.send(True).error
     assert [chat.ask(None), chat.ask(None)] == [1, 2]
+
+
+@pytest.mark.parametrize("run", FRAMEWORKS)
+def test_a_tool_cannot_change_the_state_through_a_reference(converse, run):
+    def agent(ctx):
+        cart = ctx.state.setdefault("cart", [])
+        return run(ctx, lambda order: str(cart.append(order)))
+
+    assert "ctx.state is read-only" in converse(agent, interrupt=False).send(LOOK).error
+
+
+@pytest.mark.parametrize("run", FRAMEWORKS)
+def test_another_branch_can_change_the_state_while_a_tool_runs(converse, run):
+    barrier = threading.Barrier(2, timeout=TIMEOUT)
+
+    def effect(order):
+        barrier.wait()
+        barrier.wait()
+        return order
+
+    async def agent(ctx):
+        cart = ctx.state.setdefault("cart", [])
+
+        def change():
+            barrier.wait()
+            cart.append(1)
+            barrier.wait()
+
+        await asyncio.gather(asyncio.to_thread(change), run(ctx, effect))
+
+    chat = converse(agent, interrupt=False)
+    chat.ask(LOOK)
+    assert chat.state() == {"cart": [1]}
+
+
+@pytest.mark.parametrize("run", [with_pydantic, with_openai])
+@pytest.mark.parametrize("is_approved", [True, False])
+def test_another_branch_goes_on_while_a_tool_awaits_approval(converse, effects, monkeypatch, run, is_approved):
+    async def agent(ctx):
+        async def listen():
+            ctx.emit(await ctx.areceive("note"))
+
+        return (await asyncio.gather(run(ctx, effects.record), listen()))[0]
+
+    monkeypatch.setattr("amas._waits.parking.BUSY_SECONDS", 0.05)
+    turn = converse(agent).send(LOOK_AND_PAY)
+    eventually(lambda: turn.approval, "the request")
+    turn.send("note", "heard")
+    eventually(lambda: turn.emitted == ["heard"], "the other branch")
+    (turn.approve if is_approved else turn.reject)()
+    assert ("<b>" if is_approved else "rejected") in turn.result()
+    assert effects.names == (["a", "b"] if is_approved else ["a"])

@@ -29,6 +29,7 @@ def loss_notes(cluster, *options):
 
 
 def test_everything_is_written_again_exactly_once(cluster):
+    losses = {name: metric(cluster, name) for name in ("postgres_lost_total", "projection_losses_total")}
     agents = first, second, third = [Agent(cluster, node) for node in NODES]
     value = large_value()
     running = first.start()
@@ -74,7 +75,7 @@ def test_everything_is_written_again_exactly_once(cluster):
     report = first.api("GET", "/usage")
     assert (report["totals"]["calls"], report["complete"]) == (calls, True)
     eventually(lambda: metric(cluster, "postgres_rewritten_total", "model_calls") == calls - 1, "the counters")
-    assert metric(cluster, "postgres_lost_total") == metric(cluster, "projection_losses_total") == 0
+    assert {name: metric(cluster, name) for name in losses} == losses
 
 
 def test_what_no_node_still_has_is_marked_and_counted(cluster, agent):

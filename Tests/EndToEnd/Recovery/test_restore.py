@@ -4,6 +4,7 @@ import copy
 import shutil
 
 import pytest
+from chat import Chat
 from harness import NODES, eventually, execute
 from recovery import Agent, await_row, await_stored, large_value
 
@@ -21,7 +22,7 @@ def recover(cluster, backup):
         shutil.rmtree(directory / "data")
         command = "backup", "restore", backup, "--allow-connected-nodes"
         output = execute(cluster.amas, *command, *config, env=cluster.environment)
-        assert "stay finished: 5" in output
+        assert "stay finished: 6" in output
         assert "task.delete" not in output
     else:
         execute(cluster.amas, "recover-quorum", "--confirm", *config, env=cluster.environment)
@@ -47,10 +48,23 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
     parents.work("wait", parent, name="join", children=[child["task_id"]])
     parents.work("complete", parent, wait=["join"])
     deleted, running = agent.start(), parents.start()
+    chats = same, changed, erased, created = [Chat(cluster) for _ in range(4)]
+    for chat in same, changed, erased:
+        chat.turn("old")
+    open_turn = changed.begin("new")
     backup = tmp_path / "backup" if source == "backup" else None
     if backup:
         execute(cluster.amas, "backup", "create", backup, env={"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key})
     cluster.script("kill", "node1", "TERM")
+
+    for chat in chats:
+        chat.node = "node2"
+    changed.commit(open_turn, "new")
+    erased.api("DELETE", erased.path)
+    created.turn("new")
+    await_row(
+        cluster, f"conversations JOIN conversation_rows USING (name_digest) WHERE agent = '{created.name}' AND kind = 3"
+    )
 
     later = copy.copy(parents)
     later.node = "node2"
@@ -80,6 +94,16 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
     agent.api("POST", "/automation/resume", {})
     eventually(lambda: len(receiver.callbacks) == 3, "the repeated callbacks")
     assert receiver.callbacks == refused
+
+    for chat in chats:
+        chat.node = "node1"
+    assert all(chat.when_available("GET", chat.path).json["state_lost"] for chat in chats)
+    environment = {"AMAS_URL": cluster.node_url("node1"), "AMAS_TOKEN": cluster.key}
+    execute(cluster.amas, "conversations", "accept-loss", "--all", env=environment)
+    assert not erased.exists()
+    for chat in chats:
+        chat.turn("next")
+    assert [chat.history() for chat in chats] == [["old", "next"], ["old", "new", "next"], ["next"], ["new", "next"]]
 
     statuses = [agent.api("GET", f"/tasks/{job['task_id']}")["status"] for job in (completed, cancelled, failed)]
     assert statuses == ["completed", "cancelled", "failed"]

@@ -68,6 +68,7 @@ class World:
             "notification_id": [owner.api("GET", "/notifications")["notifications"][0]["notification_id"]],
             "query": [query["name"] for query in owner.api("GET", "/analytics/graph")["queries"]],
             "tool_name": ["lookup"],
+            "chat_id": [MARKER],
             **{
                 parameter: ["1"]
                 for parameter in ("member_id", "provider_id", "model", "code", "platform", "trace_id", "path")

@@ -24,9 +24,13 @@ def open_requests(cluster, task_id, count):
 def await_notifications(cluster, task_id, subjects):
     def read():
         listed = cluster.api("GET", "/notifications?limit=100")["notifications"]
-        return sorted(one["summary"] for one in listed if one["task_id"] == task_id)
+        return {one["summary"]: one["request"] for one in listed if one["task_id"] == task_id}
 
-    eventually(lambda: read() == subjects, f"notifications of {subjects}")
+    def expected():
+        requests = progress(cluster, task_id)["steps"][0]["open_approvals"]
+        return {one["subject"]: one["request"] for one in requests}
+
+    eventually(lambda: sorted(listed := read()) == subjects and listed == expected(), f"notifications of {subjects}")
 
 
 def command(cluster, *arguments):
@@ -189,6 +193,12 @@ def test_a_cancelled_child_compensates_and_a_replay_leaves_its_next_run_alone(cl
     client.approve(child, reason="again")
     assert client.wait(child, timeout=TIMEOUT).data == "again" and undone == [child]
 
+    def audited():
+        records = cluster.api("GET", "/audit?action=task.cancel&limit=100")["records"]
+        return [record["details"] for record in records if record["resource"] == f"task/{child}"]
+
+    assert eventually(audited, "the audit record") == [f"by task/{task.id}"]
+
 
 def test_an_agent_cannot_cancel_another_task(client, serve, queue):
     other = queue.submit()
@@ -253,3 +263,49 @@ def test_a_resume_drops_a_received_and_an_unread_message(cluster, client, serve,
     if is_archived:
         archive(task.id)
     assert statuses(client, task.id, "message") == ["received", "dropped"] * 2 + ["received"] * 2
+
+
+def test_a_resume_from_a_wait_keeps_the_key_of_a_call_whose_arguments_have_changed(client, serve):
+    price = {"a": 1, "b": 0}
+    keys = []
+
+    def charge(cents):
+        keys.append(amas.current().idempotency_key)
+
+    def agent(ctx):
+        for _ in range(2):
+            ctx.step("charge", charge, price[ctx.receive("item")])
+        if not price["b"]:
+            raise amas.NonRetryableError("no price")
+
+    task = client.submit(serve(agent))
+    for item in price:
+        client.send(task.id, "item", item)
+    assert client.wait(task.id, timeout=TIMEOUT).status == "failed"
+    price["b"] = 2
+    client.resume(task.id, from_checkpoint="(receive) item#2")
+    assert client.wait(task.id, timeout=TIMEOUT).status == "completed"
+    assert keys[0] != keys[1] == keys[2]
+
+
+def test_rules_and_notifications_name_each_kind_of_approval_request(cluster, client, serve):
+    def agent(ctx):
+        if ctx.title == "ask":
+            ctx.approval("first")
+            ctx.request_approval("second")
+        else:
+            client.approve(ctx.parameters["task"], request=ctx.parameters["request"])
+            decided.append(ctx.parameters["request"])
+
+    decided = []
+    name = serve(agent)
+    task = {"title": "decide", "task_type": name, "parameters": {"task": "{{task.id}}", "request": "{{task.request}}"}}
+    trigger = {"source": "tasks", "events": ["task.approval_required"], "filter": {"task.type": name}}
+    cluster.api("POST", "/rules", {"name": name, "task": task, **trigger})
+    client.run(name, title="ask", timeout=TIMEOUT)
+    cluster.api("DELETE", f"/rules/{name}")
+    eventually(lambda: sorted(one.partition("@")[0] for one in decided) == ["first", "second"], "both decisions")
+    waiting = client.submit(name, title="ask")
+    client.approve(waiting.id, request=open_requests(cluster, waiting.id, 1)["first"]["request"])
+    await_notifications(cluster, waiting.id, ["second"])
+    client.cancel(waiting.id)

@@ -117,3 +117,49 @@ def test_the_next_message_does_not_get_the_idempotency_keys_of_a_dropped_one(int
             run.send("number", text)
         run.result()
     assert len(set(keys.values())) == 8
+
+
+@pytest.mark.parametrize("interrupt", [False, True])
+@pytest.mark.parametrize("is_captured", [False, True])
+@pytest.mark.parametrize("later", [[], ["b", "c"]])
+def test_after_a_drop_each_message_has_one_idempotency_key_of_its_own(interrupt, is_captured, later):
+    keys = set()
+
+    def charge(order):
+        keys.add((order["id"], amas.current().idempotency_key))
+
+    def agent(ctx):
+        seen = []
+        while order := ctx.receive("order"):
+            if is_captured:
+                ctx.step("charge", lambda: charge(order))
+            else:
+                ctx.step("charge", charge, order)
+            seen.append(order["id"])
+            if seen == ["bad", *later]:
+                raise amas.NonRetryableError("no")
+        return seen
+
+    with Environment(agent, version="v1", interrupt=interrupt) as environment:
+        run = environment.submit("agent")
+        for name in "bad", *later:
+            run.send("order", {"id": name})
+        run.resume(drop_messages=[0])
+        for order in {"id": "d"}, {"id": "e"}, None:
+            run.send("order", order)
+        assert run.result() == [*later, "d", "e"]
+    assert len(keys) == len({key for _, key in keys}) == 3 + len(later)
+
+
+def test_code_that_skips_an_open_approval_diverges():
+    paid = []
+
+    def agent(ctx):
+        if ctx.attempt == 1:
+            ctx.approval("pay")
+        ctx.step("pay", paid.append, 1)
+
+    with Environment(agent, version="v1") as environment:
+        run = environment.submit("agent")
+        run.reject()
+        assert paid == [] and "diverged" in run.error

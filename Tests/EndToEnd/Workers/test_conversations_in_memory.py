@@ -7,6 +7,7 @@ import copy
 import datetime
 import decimal
 import enum
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 import amas
@@ -143,8 +144,32 @@ def test_a_change_through_a_reference_is_found(converse):
 
     chat = converse(agent, interrupt="end")
     assert "read-only" in chat.send("alone").error
+    assert "read-only" in chat.send("in a task").error
+
+
+def test_a_parallel_checkpoint_cannot_change_a_value_of_an_earlier_turn(converse):
+    def agent(ctx):
+        state = ctx.state
+        order = state.setdefault("orders", [Order(Size.SMALL)])[0]
+        calls = {
+            "read": (lambda: order.count,),
+            "argument": (setattr, order, "count", 2),
+            "method": (state["orders"].clear,),
+            "state": (lambda: state["orders"].append(None),),
+        }
+        with ThreadPoolExecutor() as pool:
+            return pool.submit(ctx.step, "change", *calls[ctx.message]).result()
+
+    chat = converse(agent)
+    assert chat.ask("read") == 1
+    for name in "argument", "method", "state":
+        assert "read-only" in chat.send(name).error
+
+
+def test_a_replay_must_leave_the_same_state(converse):
+    chat = converse(lambda ctx: ctx.state.update(attempt=ctx.attempt), interrupt="end")
     with pytest.raises(ReplayError, match="ctx.state"):
-        chat.send("in a task")
+        chat.send("")
 
 
 def test_a_branch_changes_the_state_while_a_checkpoint_reads_it(converse):

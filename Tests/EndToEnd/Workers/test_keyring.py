@@ -17,7 +17,7 @@ from support import TIMEOUT, awaited_approval, node_fault
 
 TOKEN = "made-up-token"
 LARGE_BYTES = 1_200_000
-NOTHING = {"secrets": 0, "integrations": 0, "mcp_servers": 0, "checkpoints": 0, "resume_data": 0}
+NOTHING = {"secrets": 0, "integrations": 0, "mcp_servers": 0, "checkpoints": 0, "resume_data": 0, "conversations": 0}
 EVERYTHING = NOTHING | {"secrets": 1, "checkpoints": 2, "resume_data": 1}
 
 

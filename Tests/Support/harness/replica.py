@@ -28,6 +28,15 @@ def lost_with_snapshot(cluster: Cluster) -> Iterator[None]:
         _run(cluster, f'stop_postgres && rm -r "$data/pg/data" && mv "$data/pg/snapshot" "$data/pg/data" && {start}')
 
 
+@contextlib.contextmanager
+def stopped_postgres(cluster: Cluster) -> Iterator[None]:
+    _run(cluster, "stop_postgres")
+    try:
+        yield
+    finally:
+        _run(cluster, 'start_postgres "$(cat "$data/pg.port")" "$data/pg.password"')
+
+
 def _run(cluster: Cluster, commands: str) -> None:
     script = f'. ./common.sh && . ./postgres.sh && . ./replica.sh && use_data "$1" && {commands}'
     execute("bash", "-c", script, "replica", cluster.data, cwd=PROJECT / "cluster/lib")

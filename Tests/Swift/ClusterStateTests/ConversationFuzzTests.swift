@@ -7,7 +7,9 @@ import Testing
 @testable import ClusterState
 
 extension FuzzTests {
-    @Test("a conversation's history is that of its committed turns, in their order", arguments: Fuzz.seeds(1...4))
+    @Test(
+        "a conversation's history is that of its committed turns, unless a loss was accepted",
+        arguments: Fuzz.seeds(1...6))
     func conversations(seed: UInt64) throws {
         var run = try ConversationRun(seed: seed)
         for step in 0..<1_500 * Fuzz.factor {
@@ -15,6 +17,7 @@ extension FuzzTests {
             run.check("AMAS_FUZZ_SEED=\(seed) step \(step)")
         }
         #expect(run.commits > 10, "seed \(seed)")
+        try run.finish()
     }
 }
 
@@ -24,8 +27,21 @@ private struct ConversationRun {
     private var cluster: Cluster
     private var generator: CommandGenerator
     private var random: SeededGenerator
-    /// By incarnation.
-    private var histories: [UInt64: [String]] = [:]
+    private let usesArchive: Bool
+    private var archive = MockArchive()
+    private var replica = MockArchive()
+    private var backup: Cluster?
+    /// A command of the leader that is still on its way to the log.
+    private var delayed: Command.OneOf_Body?
+    private var hasHadFault = false
+    private var models: [ConversationName: Model] = [:]
+
+    private struct Model {
+        var incarnation = UInt64.max
+        /// The digests of the items; nil from the acceptance of a loss until they are read again.
+        var history: [Data]? = []
+        var state = Data()
+    }
 
     init(seed: UInt64) throws {
         var limits = Limits()
@@ -33,19 +49,28 @@ private struct ConversationRun {
         limits.forgottenRowsPerEntry = 2
         limits.inlinePayloadBytes = 8
         limits.deletions = 8
+        limits.evictionBuckets = 2
+        var settings = Settings()
+        settings.retainedLimitBytes = seed.isMultiple(of: 3) ? 0 : 1
+        settings.tombstoneLimit = seed.isMultiple(of: 2) ? 0 : 1
+        usesArchive = !seed.isMultiple(of: 6)
         cluster = try Cluster.withConversations(
-            limits: limits, idleSeconds: 300, graceSeconds: seed.isMultiple(of: 2) ? 30 : 0)
+            settings: settings, limits: limits, idleSeconds: seed.isMultiple(of: 3) ? 300 : 2_000,
+            graceSeconds: seed.isMultiple(of: 2) ? 30 : 0)
         generator = CommandGenerator(seed: seed)
         random = SeededGenerator(seed: seed &+ 1)
     }
 
     mutating func act(_ step: Int) throws {
+        if usesArchive, random.chance(40) { try actOnArchive() }
+        forgetEnded()
+        defer { forgetEnded() }
         let state = cluster.state
         let name = ConversationName.chat("k\(random.below(3))")
         let job = Array(state.leasedJobs).randomElement(using: &random)
         let id = state.taskKeys.randomElement(using: &random)?.id ?? "none"
         switch random.below(100) {
-        case 0..<16:
+        case 0..<10:
             let policy = IfBusyCode(rawValue: random.below(4)) ?? .queue
             let deadline: UInt64 = random.chance(20) ? 5_000 : 0
             let cancels = deadline > 0 && random.chance(50)
@@ -54,7 +79,7 @@ private struct ConversationRun {
                 command.spec.deadlineMilliseconds = deadline
                 command.spec.cancelsAtDeadline = cancels
             }
-        case 16..<36: _ = try cluster.claimTurn()
+        case 10..<36: _ = try cluster.claimTurn()
         case 36..<58: if let job { try work(on: job, step) }
         case 58..<66: try cluster.request(generator.waitCommand(state, job))
         case 66..<70: try cluster.request(generator.controlCommand(state))
@@ -62,8 +87,8 @@ private struct ConversationRun {
         case 74..<84: try cluster.resume(id)
         case 84..<86: try cluster.execute(id)
         case 86..<89: try cluster.request(.taskDeleted(.with { $0.taskID = id }))
-        case 89..<91: try cluster.deleteConversation(name)
-        case 91..<93: try restore()
+        case 89: try cluster.deleteConversation(name)
+        case 90..<93: try restore()
         case 93..<96:
             guard let running = state.taskKeys.first(where: { state.task($0)?.assignment != nil }) else { return }
             try cluster.finish(running.id, .failed)
@@ -87,15 +112,92 @@ private struct ConversationRun {
             let items = (0..<random.below(5)).map { "item \($0) of \(step)" }
             let replacing = random.chance(20)
             let before = cluster.state.turn(of: job.task.key)
+            let read = before.flatMap { archive.history(of: $0.conversation, in: cluster.state) }
+            let isLoaded = before.map { !cluster.state.awaitsLoad($0.conversation) } ?? false
             let applied = try cluster.commitTurn(holder, items: items, replacing: replacing)
-            #expect((applied.rejection == nil) == (before != nil))
-            guard let (conversation, turn) = before else { return }
+            #expect((applied.rejection == nil) == isLoaded)
+            guard isLoaded, let (conversation, turn) = before else { return }
             #expect(turn.number > conversation.lastCommittedTurn)
             #expect(try cluster.status(holder.taskID) == .completed)
-            if replacing { histories[conversation.incarnation] = [] }
-            histories[conversation.incarnation, default: []] += items
+            let added = items.map { Payload(bytes: $0.utf8).sha256 }
+            let kept: [Data]? = replacing ? [] : models[conversation.name]?.history ?? read
+            models[conversation.name] = Model(
+                incarnation: conversation.incarnation, history: kept.map { $0 + added },
+                state: added.last ?? conversation.state.sha256)
             commits += 1
         }
+    }
+
+    private mutating func forgetEnded() {
+        let state = cluster.state
+        models = models.filter {
+            !state.isDeleted(incarnation: $1.incarnation, of: ConversationDigest($0, tenant: "default"))
+        }
+    }
+
+    private mutating func actOnArchive() throws {
+        let state = cluster.state
+        let name = ConversationName.chat("k\(random.below(3))")
+        switch random.below(100) {
+        case 0..<35:
+            // Like the leader, it fences a report that is late.
+            if case .conversationsStored? = delayed { try cluster.propose(archive.opening(state)) }
+            try propose(archive.write(cluster.state))
+        case 35..<65:
+            guard let waiting = Array(state.conversationsToLoad).randomElement(using: &random),
+                let command = archive.load(waiting, in: state, rows: random.below(4))
+            else { return }
+            try propose(.conversationLoaded(command))
+        case 65..<75: if let command = delayed.take() { try cluster.propose(command) }
+        case 75..<80: try cluster.request(.conversationRequested(.with { $0.name = name }))
+        case 80..<92:
+            guard let record = cluster.conversation(name), state.isLost(record), !state.awaitsLoad(record) else {
+                return
+            }
+            try cluster.acceptLoss(of: record)
+            models[name] = Model(incarnation: record.incarnation, history: nil)
+        case 92..<94: replica = archive
+        case 94:
+            archive = replica
+            backup = nil
+            hasHadFault = true
+        case 95..<98:
+            try settle()
+            backup = cluster
+        default: try restoreBackup()
+        }
+    }
+
+    private mutating func propose(_ command: Command.OneOf_Body) throws {
+        if delayed == nil, random.chance(15) { delayed = command } else { try cluster.propose(command) }
+    }
+
+    private mutating func settle() throws {
+        delayed = nil
+        try cluster.settle(with: &archive)
+        forgetEnded()
+    }
+
+    private mutating func restoreBackup() throws {
+        guard let restored = backup.take() else { return }
+        try settle()
+        let generation = UInt32(cluster.state.generation) + 1
+        cluster = restored
+        try cluster.propose(.generationRaised(.with { $0.generation = generation }))
+        replica = archive
+        hasHadFault = true
+    }
+
+    /// Once all work has ended, nothing stays in the state.
+    mutating func finish() throws {
+        for _ in 0..<20 {
+            for key in cluster.state.taskKeys { try cluster.cancel(key.id) }
+            if usesArchive { try settle() }
+            try cluster.persistAll()
+            cluster.pass(milliseconds: 700_000)
+            try cluster.fireAllTimers()
+        }
+        #expect(cluster.state.conversationBytes == 0)
     }
 
     private mutating func restore() throws {
@@ -111,12 +213,15 @@ private struct ConversationRun {
         let state = cluster.state
         Invariants.check(state, context)
         for conversation in state.conversations(tenant: "default", from: nil, limit: .max, where: { _ in true }) {
-            let expected = histories[conversation.incarnation, default: []].map { Payload(bytes: $0.utf8).sha256 }
-            let stored = (0..<conversation.historyLength).compactMap {
-                state.historyItem(at: $0, of: conversation)?.sha256
+            #expect(hasHadFault || !state.isLost(conversation), "\(context)")
+            let model = models[conversation.name] ?? Model()
+            guard !state.awaitsLoad(conversation), !state.isLost(conversation), let expected = model.history else {
+                continue
             }
-            #expect(stored == expected, "\(context)")
-            if let last = expected.last { #expect(conversation.state.sha256 == last, "\(context)") }
+            #expect(conversation.state.sha256 == model.state, "\(context)")
+            #expect(conversation.historyLength == expected.count, "\(context)")
+            let stored = archive.history(of: conversation, in: state)
+            #expect(stored == expected || stored == nil && hasHadFault, "\(context)")
         }
     }
 }

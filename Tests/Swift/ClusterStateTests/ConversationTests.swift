@@ -60,13 +60,13 @@ struct ConversationTests {
         try cluster.fireAllTimers()
         try cluster.propose(.retentionAdvanced(RetentionAdvanced()))
         let conversation = try #require(cluster.conversation())
-        #expect(cluster.state.turns(of: conversation, before: .max, limit: 1).isEmpty)
+        #expect(cluster.state.turn(1, of: conversation).map(cluster.state.isRemoved) == true)
         #expect(cluster.state.hasTraces(of: key("a")))
         try cluster.propose(.tasksExpired(.with { $0.taskIds = ["a"] }))
         #expect(cluster.state.tables.turns.isEmpty && cluster.conversation()?.historyLength == 1)
     }
 
-    @Test("a turn that completed after a backup counts as unfinished, because its change is lost")
+    @Test("a turn that completed after a backup stops the next one, if its change is lost")
     func laterOutcome() throws {
         var cluster = try Cluster.withConversations()
         for id in ["a", "b"] { try cluster.sendTurn(id) }
@@ -79,9 +79,10 @@ struct ConversationTests {
         command.generation = 2
         command.laterOutcomes = [outcome]
         try cluster.propose(.generationRaised(command))
-        let conversation = try #require(cluster.conversation())
-        #expect(conversation.runningTurn == 2)
-        #expect(cluster.state.unfinishedTurns(of: conversation, before: 2).first?.status == .completed)
+        #expect(cluster.conversation()?.queuedTurns == [2])
+        var archive = MockArchive()
+        try cluster.settle(with: &archive)
+        #expect(cluster.state.task(key("b"))?.record.failure.reason == .stateLost)
         Invariants.check(cluster.state, "after the recovery")
     }
 }

@@ -37,6 +37,16 @@ struct FuzzTests {
         try run(seed: seed, entries: 600 * Fuzz.factor, checkingEach: 1, restoringEach: 100)
     }
 
+    @Test("the commands of conversations among all others, including false reports of PostgreSQL")
+    func withConversations() throws {
+        var loads = 0
+        for seed in Fuzz.seeds(201...202) {
+            loads += try run(seed: seed, entries: 3_000, checkingEach: 10, restoringEach: 500, usesConversations: true)
+                .loads
+        }
+        #expect(loads > 0)
+    }
+
     @Test("long runs of random commands never trap", arguments: Fuzz.seeds(101...108))
     func long(seed: UInt64) throws {
         try run(seed: seed, entries: 12_500 * Fuzz.factor, checkingEach: 500, restoringEach: 2_500)
@@ -113,9 +123,14 @@ struct FuzzTests {
 
     /// The first replica sees every entry. The second is a restored snapshot that follows for as long as `following`
     /// entries: so what it computed anew from the tables is compared with what the first kept up to date.
-    private func run(seed: UInt64, entries: Int, checkingEach: Int, restoringEach: Int, following: Int = 300) throws {
+    @discardableResult
+    private func run(
+        seed: UInt64, entries: Int, checkingEach: Int, restoringEach: Int, following: Int = 300,
+        usesConversations: Bool = false
+    ) throws -> Sightings {
         var random = SeededGenerator(seed: seed)
         var generator = CommandGenerator(seed: seed &* 31)
+        generator.usesConversations = usesConversations
         var one = ClusterState(limits: Self.tightLimits)
         var two: ClusterState?
         var seen = Sightings()
@@ -123,6 +138,7 @@ struct FuzzTests {
         for step in 0..<entries {
             let entry = generator.next(for: one)
             let evicted = one.totals.evictions
+            let loading = one.loadingConversationCount
             let known = one.tables.tasks.count
             let context = "AMAS_FUZZ_SEED=\(seed) step \(step) index \(one.index.next)"
             let configuration = random.chance(1) ? generator.membership(for: one) : nil
@@ -134,12 +150,13 @@ struct FuzzTests {
                     entry, or: configuration, isSkipped: isSkipped, term: generator.term, to: &replica)
                 guard Self.agree(first, second), one.hash == replica.hash else {
                     Issue.record("replicas disagree: \(context)")
-                    return
+                    return seen
                 }
                 two = replica
             }
             if let applied = try? first.get() {
                 seen.note(applied)
+                if one.loadingConversationCount < loading { seen.loads += 1 }
                 kept.take(applied)
                 if case .task(let key, _) = applied.outcome, let record = one.tables.tasks[key], !applied.isDuplicate,
                     record.createdRevision < record.persistedRevision, one.tables.tasks.count == known + 1,
@@ -163,6 +180,7 @@ struct FuzzTests {
         if entries >= 5_000 { #expect(kept.most > 0, "no payload lay beside the state") }
         _ = try restored(one, "AMAS_FUZZ_SEED=\(seed) at the end")
         seen.expectEnoughWork(entries: entries, seed: seed)
+        return seen
     }
 
     private static func apply(
@@ -206,6 +224,8 @@ struct FuzzTests {
         var stops = 0
         /// Tasks that came back after they had left.
         var revivals = 0
+        /// Entries that ended a conversation's wait for PostgreSQL.
+        var loads = 0
         private var accepted = 0
         private var names: Set<String> = []
 

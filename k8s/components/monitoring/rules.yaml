@@ -576,6 +576,23 @@ spec:
         summary: '{{ $labels.holder }} has spent at least 80 % of its {{ $labels.period }} budget.'
         runbook: observability/runbooks.md#amasbudgetnearlyspent
         dashboard: /d/amas-tasks
+    - alert: AmasConversationMemoryHigh
+      expr: max by (job) (amas_conversation_budget_used_ratio) >= 0.7
+      for: 5m
+      labels:
+        severity: ticket
+      annotations:
+        summary: Conversations use at least 70 % of their memory budget.
+        runbook: observability/runbooks.md#amasconversationmemoryhigh
+        dashboard: /d/amas-tasks
+    - alert: AmasConversationWritesLost
+      expr: sum by (job) (increase(amas_conversation_gaps_total[1h])) > 0
+      labels:
+        severity: ticket
+      annotations:
+        summary: PostgreSQL has lost writes of conversations; some may fail with state_lost.
+        runbook: observability/runbooks.md#amasconversationwriteslost
+        dashboard: /d/amas-tasks
     - alert: AmasUsageDropped
       expr: sum by (job, instance) (increase(amas_usage_dropped_total[1h])) > 0
       labels:

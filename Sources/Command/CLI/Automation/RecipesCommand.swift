@@ -11,7 +11,7 @@ struct RecipesCommand: ParsableCommand {
             "A recipe creates ordinary rules. Running it again replaces them; amas rules shows and changes them.",
         subcommands: [
             ReviewPullRequests.self, FileJiraBugs.self, NotifySlack.self, PublishToNotion.self, StartWorkflow.self,
-            ResearchLeads.self, ProposePatches.self,
+            ResearchLeads.self, ProposePatches.self, ChatInSlack.self, ChatInJira.self,
         ])
 
     /// Which tasks a recipe reacts to.
@@ -25,7 +25,7 @@ struct RecipesCommand: ParsableCommand {
         }
     }
 
-    private static func action(_ integration: String, _ name: String, _ parameters: [String: JSONValue?]) -> JSONValue {
+    static func action(_ integration: String, _ name: String, _ parameters: [String: JSONValue?]) -> JSONValue {
         [
             "integration": .string(integration), "action": .string(name),
             "parameters": JSONValue(members: parameters.compactMapValues(\.self)),
@@ -33,7 +33,7 @@ struct RecipesCommand: ParsableCommand {
     }
 
     /// Creates or replaces the rules. One that reacts to a task comes before the one that submits it.
-    private static func apply(
+    static func apply(
         _ rules: [JSONValue], to integration: String, on platform: String, _ options: ClientOptions
     ) async throws {
         let (client, resource) = (try options.client(), RulesCommand.resource)

@@ -44,7 +44,8 @@ struct AgentsCommand: ParsableCommand {
             }
             let fields = [
                 "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue",
-                "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls", "prompt",
+                "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation",
+                "idle_seconds", "prompt",
             ].map { JSONObject.Member(name: $0, value: agent[$0] ?? .null) }
             Terminal.output(Outline.text(.object(JSONObject(fields))))
             for name in ["tools", "parameters"] where !rows(name).isEmpty {
@@ -67,6 +68,10 @@ struct AgentsCommand: ParsableCommand {
         @Option(help: .duration("How long a worker may compensate after a cancellation."))
         var cancelGraceSeconds: TimeSpan?
         @Flag(inversion: .prefixedNo, help: "Store a worker's model calls as checkpoints.") var replayModelCalls: Bool?
+        @Flag(inversion: .prefixedNo, help: "Run only the turns of conversations. Needs a queue.")
+        var conversation: Bool?
+        @Option(help: .duration("Delete a conversation this long after its last turn; 0 for never."))
+        var idleSeconds: TimeSpan?
         @OptionGroup var team: TeamOption
         @Flag(inversion: .prefixedNo, help: "Let all teams give it tasks. Needs the role admin.") var shared: Bool?
 
@@ -81,6 +86,8 @@ struct AgentsCommand: ParsableCommand {
             if !childType.isEmpty { body["child_task_types"] = .array(childType.map(JSONValue.string)) }
             body["cancel_grace_seconds"] = cancelGraceSeconds.map { .integer(Int64($0.wholeSeconds)) }
             body["replay_model_calls"] = replayModelCalls.map(JSONValue.bool)
+            body["conversation"] = conversation.map(JSONValue.bool)
+            body["idle_seconds"] = idleSeconds.map { .integer(Int64($0.wholeSeconds)) }
             body["shared"] = shared.map(JSONValue.bool)
             body["model"] = model.map(JSONValue.string)
             team.add(to: &body)

@@ -6,7 +6,8 @@ import Node
 struct ConversationsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "conversations", abstract: "List, read and delete conversations.",
-        subcommands: [List.self, Get.self, History.self, Delete.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Get.self, History.self, Token.self, RevokeTokens.self, Delete.self, AcceptLoss.self],
+        defaultSubcommand: List.self)
 
     struct Name: ParsableArguments {
         @OptionGroup var owner: ConversationOwner

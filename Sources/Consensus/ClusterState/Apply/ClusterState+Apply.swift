@@ -137,10 +137,18 @@ extension ClusterState {
         case .documentsChanged(let command):
             let key = command.hasIdempotency ? command.idempotency : nil
             return once(under: key, making: command.changes.first?.id ?? "") { $0.apply(command) }
+        case .conversationTokenCreated(let command): return apply(command)
+        case .conversationTokensEnded(let command): return apply(command)
         case .taskDeleted(let command): return apply(command)
         case .conversationDeleted(let command): return apply(command)
         case .retentionAdvanced(let command): return apply(command)
         case .tasksExpired(let command): return apply(command)
+        case .tasksErased(let command): return apply(command)
+        case .conversationArchiveOpened(let command): return apply(command)
+        case .conversationsStored(let command): return apply(command)
+        case .conversationLoaded(let command): return apply(command)
+        case .conversationRequested(let command): return apply(command)
+        case .conversationLossAccepted(let command): return apply(command)
         case .jobsClaimed(let command): return apply(command)
         case .jobReported(let command): return apply(command)
         case .leasesExpired(let command): return apply(command)

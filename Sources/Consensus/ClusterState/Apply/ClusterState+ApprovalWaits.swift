@@ -22,6 +22,7 @@ extension ClusterState {
         request.code = .awaited
         request.askedWall = entry.wallTime
         request.subject = command.subject
+        request.isPublic = command.isPublic
         // The number keeps a late decision from applying to a later request of the same name.
         request.request = "\(row.wait.approval.name)@\(record.lastSequence)"
         request.waitName = command.name

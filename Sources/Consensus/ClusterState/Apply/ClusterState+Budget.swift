@@ -76,6 +76,7 @@ extension ClusterState {
             remaining.unreserved = min(remaining.unreserved, scope.left - min(scope.left, reserved))
             if tables.tasks[scope.key] != nil { remaining.owner = scope.key }
         }
+        limit(&remaining, toTokenOf: key)
         return remaining
     }
 

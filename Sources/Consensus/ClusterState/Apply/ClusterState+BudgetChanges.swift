@@ -47,6 +47,8 @@ extension ClusterState {
             var spec = spec(of: key)
             spec.budgetMicroUsd = amount
             spec.clearOwnBudgetMicroUsd()
+            // A budget that a user sets replaces that of a conversation token.
+            record.conversationToken = 0
             putSpec(spec, at: key, of: &record)
             touch(&record)
             putTask(record, at: key)

@@ -95,6 +95,7 @@ extension ClusterState {
                 ofStep: step, key, &record, spec, subject: command.subject, request: (command.name, request.repeats))
             if let job, let asked = record.approvals.indices.last {
                 record.approvals[asked].returnsRejection = command.returnsRejection
+                record.approvals[asked].isPublic = command.isPublic
                 if command.timeoutMilliseconds > 0, tracksClock {
                     record.approvals[asked].countdown = countdown(milliseconds: command.timeoutMilliseconds)
                 } else if command.timeoutMilliseconds > 0 {
@@ -196,7 +197,10 @@ extension ClusterState {
     }
 
     /// A call that the worker can recognise keeps its name, and so its idempotency key.
-    mutating func discardContent(at place: CheckpointKey, of record: inout TaskRecord, isResuming: Bool = false) {
+    mutating func discardContent(
+        at place: CheckpointKey, of record: inout TaskRecord, isResuming: Bool = false,
+        followsDroppedMessage: Bool = false
+    ) {
         guard let known = tables.checkpoints[place] else { return }
         if known.hasMessage { enqueue(known.message, value: known.value, place.task, &record) }
         guard !known.details.call.isEmpty else {
@@ -205,6 +209,7 @@ extension ClusterState {
         var pending = CheckpointRecord()
         pending.sequence = known.sequence
         pending.isDiscarded = isResuming && supportsWorkerVersions
+        pending.followsDroppedMessage = followsDroppedMessage || known.followsDroppedMessage
         pending.details.contentCode = .pending
         pending.details.call = known.details.call
         if known.hasWait, known.wait.outcomeCode == .undecided {

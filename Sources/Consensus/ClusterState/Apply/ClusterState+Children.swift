@@ -22,6 +22,8 @@ extension ClusterState {
         spec.assignee = parent.assignee
         spec.lineage.ancestors = [place.task.id] + record.lineage.ancestors
         spec.lineage.attached = command.child.isDetached ? 0 : record.lineage.attached + 1
+        spec.lineage.clearConversation()
+        if let address = conversationAddress(of: place.task, record) { spec.lineage.conversation = address }
         spec.asksForBudget = parent.asksForBudget
         if let inherited = budget(of: place.task), spec.budgetMicroUsd == 0 || inherited < spec.budgetMicroUsd {
             if machineVersion >= Self.budgetChangesSince { spec.ownBudgetMicroUsd = spec.budgetMicroUsd }
@@ -29,6 +31,9 @@ extension ClusterState {
             spec.budgetMicroUsd = inherited
         }
         if let rejection = rejection(ofChild: child, spec, parent: record) { return .rejected(rejection) }
+        if command.hasTurn || spec.isTurn, let rejection = rejection(ofReport: command.turn, spec, from: parent) {
+            return .rejected(rejection)
+        }
 
         var row = CheckpointRecord()
         row.value = Payload(bytes: #"{"task_id":"\#(child.id)"}"#.utf8)
@@ -45,8 +50,10 @@ extension ClusterState {
         record.jobs[job].losses = 0
         touch(&record)
         putTask(record, at: place.task)
-        let bindings = record.jobs[job].bindings(forChild: spec)
+        // A turn starts on its queue's current version, however old its sender is.
+        let bindings = spec.isTurn ? [] : record.jobs[job].bindings(forChild: spec)
         _ = accept(spec, as: child, .unmet([]), under: record.grant(of: parent), bindings: bindings)
+        if command.hasTurn { addTurn(command.turn, as: child, from: "task:\(place.task.id)") }
         return .done(count: 1)
     }
 

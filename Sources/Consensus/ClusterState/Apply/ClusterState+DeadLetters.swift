@@ -64,7 +64,7 @@ extension FailureReason {
     public var isDeadLetter: Bool {
         switch self {
         case .deadline, .maxAttempts, .poison: true
-        case .agentsFailed, .dependencyFailed, .budget, .rejected, .internal, .diverged: false
+        case .agentsFailed, .dependencyFailed, .budget, .rejected, .internal, .diverged, .stateLost: false
         }
     }
 }

@@ -21,10 +21,12 @@ extension ClusterState {
     }
 
     /// Call it after `makeRoomForDeletion`, for a task that has left the state.
-    mutating func recordDeletion(of key: TaskKey, by actor: String) {
+    mutating func recordDeletion(of key: TaskKey, by actor: String, isErasure: Bool = false) {
+        var record = DeletionRecord()
+        record.isErasure = isErasure
+        if isErasure { record.cachedVersion = archiveVersion(of: key) ?? 0 }
         removeReferences(to: key)
         raiseArchiveVersion(of: key)
-        var record = DeletionRecord()
         (record.revision, record.deletedBy) = (currentRevision.rawValue, actor)
         putDeletion(record, at: key)
     }

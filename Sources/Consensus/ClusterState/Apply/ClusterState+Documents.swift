@@ -29,6 +29,7 @@ extension ClusterState {
         for task in command.tasks {
             guard let key = TaskKey(tenant: entry.tenant, id: task.taskID) else { continue }
             _ = accept(task.spec, as: key, examineDependencies(of: task.spec, tenant: key.tenant, evidence: []))
+            if task.hasTurn { addTurn(task.turn, as: key, from: "rule:\(task.spec.automation.source)") }
         }
         trimHistory()
         return .done(count: UInt64(command.changes.count))
@@ -59,6 +60,11 @@ extension ClusterState {
             else { return .invalid(field: "tasks") }
             if isTaken(key) || isEarlier(key.id) { return .alreadyExists }
             if let rejection = task.spec.rejection(limits, version: machineVersion) { return rejection }
+            if task.hasTurn || task.spec.isTurn {
+                // The limits of a conversation are checked for one new turn.
+                guard tasks.count == 1 else { return .invalid(field: "tasks") }
+                if let rejection = rejection(of: task.turn, task.spec) { return rejection }
+            }
             needed += reservation(for: task.spec) + Indexes.taskOverheadBytes
             earlier.append(key.id)
         }
@@ -98,6 +104,8 @@ extension ClusterState {
         (record.queue, record.dueWall) = (DocumentName.events(from: DocumentName.tasks), entry.wallTime)
         (record.taskEvent, record.automation) = (Data(CanonicalEncoder.bytes(of: event)), automation)
         if callsBack, machineVersion >= Self.assigneesSince { record.automation.callbackKey = spec(of: key).apiKey }
+        // Events with the same tag are processed in order, so that one reply does not pass another.
+        if let conversation = turn(of: key)?.conversation { record.tags = [conversation.name.digest] }
         let id = DocumentName.taskEventID(Revision(rawValue: event.revision), ordinal)
         putDocument(record, at: documentKey(key.tenant, DocumentName.event, id))
     }

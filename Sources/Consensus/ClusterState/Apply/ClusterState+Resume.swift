@@ -54,12 +54,15 @@ extension ClusterState {
         }
         if supportsWorkerVersions { bindAtResume(to: request.resumption.version, key, &record) }
         let dropped = request.resumption.droppedMessages
-        var discarded = OrderedSet<CheckpointKey>()
-        for start in [request.resumption] + resumptions(beforeMessages: dropped, key) {
-            let rows = self.discarded(by: start, key, record)
-            for row in rows { discarded.insert(row) }
+        var afterDrop = OrderedSet<CheckpointKey>()
+        for start in resumptions(beforeMessages: dropped, key) {
+            for row in self.discarded(by: start, key, record) { afterDrop.insert(row) }
         }
-        for row in discarded { discardContent(at: row, of: &record, isResuming: true) }
+        var discarded = afterDrop
+        for row in self.discarded(by: request.resumption, key, record) { discarded.insert(row) }
+        for row in discarded {
+            discardContent(at: row, of: &record, isResuming: true, followsDroppedMessage: afterDrop.contains(row))
+        }
         for step in Set(discarded.map(\.step)).sorted() { reviewStreamParts(.keptPart, ofStep: step, key, &record) }
         drop(messages: dropped, by: request.requestedBy, key, &record)
         var row = CheckpointRecord()

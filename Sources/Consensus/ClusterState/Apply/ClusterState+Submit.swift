@@ -17,6 +17,7 @@ extension ClusterState {
         if command.hasTurn || command.spec.isTurn, let rejection = rejection(of: command.turn, command.spec) {
             return .rejected(rejection)
         }
+        if command.hasTurn, let rejection = tokenRejection(of: command.turn) { return .rejected(rejection) }
         let dependencies = examineDependencies(of: command.spec, tenant: key.tenant, evidence: command.evidence)
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }
         let reservation = command.spec.autoExecute ? reservation(for: command.spec) : 0
@@ -25,8 +26,10 @@ extension ClusterState {
             return .rejected(rejection)
         }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
-        let revision = accept(withTrace(command.spec), as: key, dependencies)
-        if command.hasTurn { addTurn(command.turn, as: key, from: command.spec.createdBy) }
+        var spec = withTrace(command.spec)
+        let sender = countMessage(command.turn, &spec)
+        let revision = accept(spec, as: key, dependencies, token: command.turn.token)
+        if command.hasTurn { addTurn(command.turn, as: key, from: sender) }
         remember(idempotency, key, revision)
         return .task(key, revision)
     }
@@ -48,7 +51,7 @@ extension ClusterState {
 
     mutating func accept(
         _ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies, under grant: Grant? = nil,
-        bindings: [StepBinding] = []
+        bindings: [StepBinding] = [], token: UInt64 = 0
     ) -> Revision {
         // An earlier task may have had this ID.
         removeKeptBudget(key)
@@ -65,6 +68,8 @@ extension ClusterState {
         if supportsTeams { record.grant = grant ?? Grant(user: spec.createdBy, apiKey: spec.apiKey) }
         record.bindings = bindings
         if spec.hasLineage { record.lineage = spec.lineage }
+        record.conversationToken =
+            record.ancestors(of: key).first.flatMap { tables.tasks[$0]?.conversationToken } ?? token
         let spec = keepPayloads(of: spec)
         putSpec(spec, at: key, of: &record)
         touch(&record)

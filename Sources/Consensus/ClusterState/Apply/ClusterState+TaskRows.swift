@@ -18,6 +18,7 @@ extension ClusterState {
         if let old { releaseInstructions(of: old, at: key) }
         if old?.revision != record.revision { entry.changedTasks.append(key) }
         if let old, !old.permits.isEmpty { handOn(old.permits, notIn: record.permits, of: key) }
+        if record.conversationToken != 0, let old { chargeToken(from: old, to: record) }
         if record.hasLineage, let old { updateAncestors(of: key, from: old, to: record) }
     }
 

@@ -15,6 +15,7 @@ extension ClusterState {
         if let known, known.details.contentCode != .pending { return .done(count: 0) }
         var row = known ?? CheckpointRecord()
         row.isDiscarded = false
+        row.followsDroppedMessage = false
         if row.hasWait, row.wait.hasApproval != command.wait.hasApproval { return .rejected(.invalid(field: "name")) }
         let needsRequest =
             command.wait.hasApproval && !row.wait.approval.hasDecision

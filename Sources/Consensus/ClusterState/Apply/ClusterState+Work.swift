@@ -11,6 +11,7 @@ extension ClusterState {
     mutating func continueWork() {
         failOverdueTasks()
         rewindFutureSpending()
+        expireConversationTokens()
         while let (key, row) = tables.work.rows.first {
             guard progress(key.subject, row.record) else { break }
             tables.work.remove(key, &entry.changes)

@@ -35,6 +35,10 @@ extension Command {
         case _ where body?.hasControlFields == true: ClusterState.agentControlSince
         case .conversationDeleted: ClusterState.conversationsSince
         case _ where body?.hasConversationFields == true: ClusterState.conversationsSince
+        case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,
+            .conversationLossAccepted, .tasksErased:
+            ClusterState.conversationsSince
+        case .conversationTokenCreated, .conversationTokensEnded: ClusterState.conversationsSince
         case .credentialPut(let command) where !command.spec.key.team.isEmpty: ClusterState.boundKeysSince
         case .heldTasksDecided(let command) where command.acceptsCallbacks: ClusterState.assigneesSince
         case .executeTask(let command) where command.archive.spec.isReassigned: ClusterState.assigneesSince
@@ -225,9 +229,13 @@ extension Command.OneOf_Body {
     fileprivate var hasConversationFields: Bool {
         switch self {
         case .submitTask(let command): command.hasTurn || command.spec.isTurn
-        case .executeTask(let command): command.archive.spec.isTurn
+        case .executeTask(let command): command.archive.spec.isTurn || command.archive.spec.lineage.hasConversation
+        case .childSpawned(let command): command.hasTurn || command.spec.isTurn
+        case .documentsChanged(let command): command.tasks.contains { $0.hasTurn || $0.spec.isTurn }
         case .agentDefined(let command): command.spec.isConversation || command.spec.idleSeconds > 0
         case .jobsClaimed(let command): command.supportsConversations
+        case .approvalRequested(let command): command.isPublic
+        case .waitRequested(let command): command.isPublic
         case .jobReported(let command): command.hasConversation
         default: false
         }

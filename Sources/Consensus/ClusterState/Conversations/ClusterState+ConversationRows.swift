@@ -19,9 +19,43 @@ extension ClusterState {
     func markActive(_ conversation: inout ConversationRecord) {
         conversation.revision = currentRevision.rawValue
         conversation.updatedWall = entry.wallTime
+        markChanged(&conversation)
+    }
+
+    /// Queues it for PostgreSQL. One that awaits its load keeps the revision by which it is compared.
+    func markChanged(_ conversation: inout ConversationRecord) {
+        guard !awaitsLoad(conversation) else { return }
+        conversation.changedRevision = currentRevision.rawValue
+        if conversation.progress.queuedRevision == 0 { conversation.progress.queuedRevision = currentRevision.rawValue }
+    }
+
+    func indexedConversation(_ incarnation: UInt64) -> ConversationRecord {
+        guard let conversation = tables.conversations[NumberKey(incarnation)] else {
+            preconditionFailure("the index names conversations")
+        }
+        return conversation
+    }
+
+    /// The turns in the state, the oldest first.
+    func residentTurns(of conversation: ConversationRecord, from number: UInt64 = 0) -> some Sequence<TurnRecord> {
+        let start = ConversationRowKey(conversation.incarnation, number)
+        return tables.turns.rows.from(start).lazy.prefix { $0.key.incarnation == start.incarnation }
+            .map { $0.value.record }
+    }
+
+    func firstTurn(of conversation: ConversationRecord, from number: UInt64 = 0) -> TurnRecord? {
+        residentTurns(of: conversation, from: number).first { _ in true }
     }
 
     mutating func putTurn(_ turn: TurnRecord, of conversation: inout ConversationRecord) {
+        var turn = turn
+        turn.changedRevision = currentRevision.rawValue
+        conversation.progress.turnsEnd = min(conversation.progress.turnsEnd, UInt64(turn.number))
+        markChanged(&conversation)
+        putUnchangedTurn(turn, of: &conversation)
+    }
+
+    mutating func putUnchangedTurn(_ turn: TurnRecord, of conversation: inout ConversationRecord) {
         let key = ConversationRowKey(conversation.incarnation, turn.number)
         let old = tables.turns.rows[key]
         tables.turns.put(turn, at: key, &entry.changes)
@@ -34,10 +68,15 @@ extension ClusterState {
         guard let key = indexes.conversations.turns[task],
             var conversation = tables.conversations[NumberKey(key.incarnation)]
         else { return }
+        removeTurn(UInt32(key.number), of: &conversation)
+        putConversation(conversation)
+    }
+
+    mutating func removeTurn(_ number: UInt32, of conversation: inout ConversationRecord) {
+        let key = ConversationRowKey(conversation.incarnation, number)
         let old = tables.turns.remove(key, &entry.changes)
         indexes.conversations.turnChanged(key, from: old?.record, to: nil)
         rowChanged(from: old, to: nil, of: &conversation)
-        putConversation(conversation)
     }
 
     mutating func appendHistoryItem(_ value: Payload, to conversation: inout ConversationRecord) {
@@ -50,10 +89,10 @@ extension ClusterState {
     }
 
     mutating func removeOldestHistoryItem(of conversation: inout ConversationRecord) {
-        let key = ConversationRowKey(conversation.incarnation, conversation.historyErased)
+        let key = ConversationRowKey(conversation.incarnation, conversation.firstResidentItem)
         let old = tables.historyItems.remove(key, &entry.changes)
         rowChanged(from: old, to: nil, of: &conversation)
-        conversation.historyErased += 1
+        conversation.firstResidentItem += 1
     }
 
     private mutating func rowChanged<Held: TableRow>(
@@ -83,7 +122,7 @@ extension ClusterState {
                 guard record.awaitsTurn == (turn.number != conversation.runningTurn) else { return false }
                 open.append(turn.number)
             }
-            var next = conversation.historyErased
+            var next = conversation.firstResidentItem
             for (place, held) in tables.historyItems.rows.from(start) {
                 guard place.incarnation == key.value else { break }
                 guard place.number == next, next < conversation.historyEnd else { return false }
@@ -91,9 +130,8 @@ extension ClusterState {
                 itemCount += 1
                 bytes += held.footprint + ConversationLimits.rowOverheadBytes
             }
-            let running: [UInt32] = conversation.runningTurn == 0 ? [] : [conversation.runningTurn]
-            guard supportsConversations, bytes == conversation.rowBytes, open == running + conversation.queuedTurns,
-                next == conversation.historyEnd, (conversation.historyErased...next).contains(conversation.historyStart)
+            guard supportsConversations, bytes == conversation.rowBytes, open == conversation.openTurns,
+                next == conversation.historyEnd, conversation.hasValidHistory
             else { return false }
         }
         return turnCount == tables.turns.count && turnCount == indexes.conversations.turns.count

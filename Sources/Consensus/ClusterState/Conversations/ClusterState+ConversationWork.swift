@@ -1,83 +1,64 @@
 import Raft
 import SwiftProtobuf
 
-/// The deferred work of conversations: starting the next turn, removing replaced history, expiry and erasure.
+/// The deferred work of conversations, in the order of its urgency.
 extension ClusterState {
-    mutating func apply(_ command: ConversationDeleted) -> Outcome {
-        guard command.requestedBy.utf8.count <= limits.principalBytes else {
-            return .rejected(.invalid(field: "requested_by"))
-        }
-        guard let conversation = tables.conversations[NumberKey(command.incarnation)], !conversation.hasErasure,
-            Bytes.equal(conversation.tenant, entry.tenant)
-        else { return .rejected(.conversation(.unknown)) }
-        beginErasure(of: conversation, by: command.requestedBy)
-        return .done(count: 1)
+    var nextConversationWork: ClusterTime? {
+        if firstRestoredConversation != nil || isRewindingConversations { return position.now }
+        return [indexes.conversations.due.first?.time, nextRelease?.time].compactMap { $0 }.min()
     }
 
     /// It has its own bound, so that a large erasure does not delay other tasks.
     mutating func continueConversations() {
         for _ in 0..<limits.movesPerEntry {
-            guard let due = indexes.conversations.due.first, due.time <= position.now else { return }
-            guard var conversation = tables.conversations[due.subject] else {
-                preconditionFailure("the index names conversations")
-            }
-            if !conversation.hasErasure, conversation.runningTurn == 0, !conversation.queuedTurns.isEmpty {
-                startNextTurn(of: &conversation)
-                putConversation(conversation)
-            } else if conversation.historyErased < conversation.historyStart {
-                guard entry.forgottenLeft > 0 else { return }
-                while entry.forgottenLeft > 0, conversation.historyErased < conversation.historyStart {
-                    entry.forgottenLeft -= 1
-                    removeOldestHistoryItem(of: &conversation)
-                }
-                putConversation(conversation)
-            } else if conversation.hasErasure {
-                eraseNextTurn(of: conversation)
+            if let incarnation = firstRestoredConversation {
+                requestComparison(of: indexedConversation(incarnation))
+            } else if let due = indexes.conversations.due.first, due.time <= position.now {
+                guard advance(indexedConversation(due.subject.value)) else { return }
+            } else if isRewindingConversations {
+                rewindNextConversation()
+            } else if let next = nextRelease, next.time <= position.now, entry.forgottenLeft > 0 {
+                releaseRows(of: indexedConversation(next.subject))
             } else {
-                beginErasure(of: conversation, by: "")
+                return
             }
         }
     }
 
-    /// Frees the name, drops the state and fences the running turn.
-    private mutating func beginErasure(of conversation: ConversationRecord, by actor: String) {
+    /// Takes one step for a conversation that is due. False if this entry may remove no more rows.
+    private mutating func advance(_ conversation: ConversationRecord) -> Bool {
         var conversation = conversation
-        conversation.erasure.requestedBy = actor
-        conversation.erasure.nextTurn = 1
-        conversation.clearState()
-        conversation.historyStart = conversation.historyEnd
-        putConversation(conversation)
-        if let running = turn(conversation.runningTurn, of: conversation)?.task { abortTurn(running, by: actor) }
-    }
-
-    /// Deletes the task of one turn. A task that cannot be deleted yet is left for the next pass.
-    private mutating func eraseNextTurn(of conversation: ConversationRecord) {
-        guard conversation.rowBytes > 0 else { return removeConversation(conversation.incarnation) }
-        var conversation = conversation
-        let start = ConversationRowKey(conversation.incarnation, conversation.erasure.nextTurn)
-        guard let (place, row) = tables.turns.rows.first(from: start), place.incarnation == start.incarnation,
-            let key = row.record.task, makeRoomForDeletion()
-        else {
-            conversation.erasure.nextTurn = 1
-            conversation.erasure.resumeAt =
-                position.now.adding(milliseconds: ConversationLimits.erasureRetryMilliseconds).microseconds
-            return putConversation(conversation)
+        if conversation.hasTurnToStart, isLost(conversation) {
+            failAsLost(conversation.queuedTurns[0], of: conversation)
+        } else if let report = strayReport(in: conversation) {
+            abortErased(report, by: "")
+        } else if conversation.hasTurnToStart {
+            startNextTurn(of: &conversation)
+            putConversation(conversation)
+        } else if entry.forgottenLeft == 0 {
+            return false
+        } else if conversation.firstResidentItem < conversation.historyStart {
+            while conversation.firstResidentItem < conversation.historyStart, takeRowRemoval() {
+                removeOldestHistoryItem(of: &conversation)
+            }
+            putConversation(conversation)
+        } else if conversation.hasErasure {
+            eraseNextTurn(of: conversation)
+        } else if conversation.hasLoad {
+            discardRestoredTurns(of: conversation)
+        } else if conversation.pinnedUntil != 0 {
+            conversation.pinnedUntil = 0
+            putConversation(conversation)
+        } else {
+            beginErasure(of: conversation, by: "")
         }
-        conversation.erasure.nextTurn = place.number + 1
-        putConversation(conversation)
-        abortTurn(key, by: conversation.erasure.requestedBy)
-        guard !hasUnfinishedDescendants(key), unfinishedDependent(of: key) == nil else { return }
-        if removeTask(key) != nil { entry.changedTasks.append(key) }
-        recordDeletion(of: key, by: conversation.erasure.requestedBy)
+        return true
     }
 
-    /// Cancels a turn without a grace period, because its state is gone.
-    private mutating func abortTurn(_ key: TaskKey, by actor: String) {
-        guard var record = tables.tasks[key], !record.status.isTerminal else { return }
-        record.cancelledBy = actor
-        record.cancelReason = "the conversation was deleted"
-        cancelDescendants(of: key)
-        if record.isOnNode { announceRelease(of: key, record) }
-        terminate(&record, at: key, as: .cancelled)
+    /// Counts against the rows that one entry may remove. False if none is left.
+    mutating func takeRowRemoval(weight: Int = 1) -> Bool {
+        guard entry.forgottenLeft > 0 else { return false }
+        entry.forgottenLeft = max(0, entry.forgottenLeft - weight)
+        return true
     }
 }

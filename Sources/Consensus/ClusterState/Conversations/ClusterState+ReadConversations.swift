@@ -13,7 +13,7 @@ extension ClusterState {
         return tables.conversations[NumberKey(incarnation)]
     }
 
-    /// The most recently active first. It may walk over all conversations.
+    /// The most recently active first. It may walk over all conversations in the state.
     public func conversations(
         tenant: String, from start: ConversationPosition?, limit: Int, where includes: (ConversationName) -> Bool
     ) -> [ConversationRecord] {
@@ -22,7 +22,7 @@ extension ClusterState {
         for place in indexes.conversations.activity.from(start) {
             guard found.count < limit else { break }
             guard let record = tables.conversations[NumberKey(place.incarnation)] else { continue }
-            if Bytes.equal(record.tenant, tenant), includes(record.name) { found.append(record) }
+            if !record.isPlaceholder, Bytes.equal(record.tenant, tenant), includes(record.name) { found.append(record) }
         }
         return found
     }
@@ -36,44 +36,19 @@ extension ClusterState {
         return (conversation, turn)
     }
 
-    func turn(_ number: UInt32, of conversation: ConversationRecord) -> TurnRecord? {
+    /// Nil if the turn is not in the state.
+    public func turn(_ number: UInt32, of conversation: ConversationRecord) -> TurnRecord? {
         tables.turns[ConversationRowKey(conversation.incarnation, number)]
     }
 
-    /// The newest first, without those whose tasks are deleted or have expired.
-    public func turns(of conversation: ConversationRecord, before end: UInt64, limit: Int) -> [TurnRecord] {
-        let incarnation = conversation.incarnation
-        guard let oldest = tables.turns.rows.first(from: ConversationRowKey(incarnation, UInt64.min))?.key,
-            oldest.incarnation == incarnation
-        else { return [] }
-        var found: [TurnRecord] = []
-        var number = min(end, UInt64(conversation.lastTurn) + 1)
-        while number > oldest.number, found.count < limit {
-            number -= 1
-            if let turn = tables.turns[ConversationRowKey(incarnation, number)], !hasExpired(turn) {
-                found.append(turn)
-            }
-        }
-        return found
+    /// Whether a turn's task is deleted or has expired, although its row may still exist.
+    public func isRemoved(_ turn: TurnRecord) -> Bool {
+        guard let task = turn.task else { return true }
+        return isDeleted(task) || turn.endedWall != 0 && turn.endedWall < tasksExpiredWall
     }
 
-    /// The last turns between the last committed one and this one, the oldest first.
-    public func unfinishedTurns(of conversation: ConversationRecord, before number: UInt32) -> [TurnRecord] {
-        let window = UInt32(ConversationLimits.unfinishedTurns)
-        return ((number - min(number, window))..<number).compactMap { earlier -> TurnRecord? in
-            guard earlier > conversation.lastCommittedTurn, let found = turn(earlier, of: conversation) else {
-                return nil
-            }
-            return found.status == nil || hasExpired(found) ? nil : found
-        }
-    }
-
-    private func hasExpired(_ turn: TurnRecord) -> Bool { turn.endedWall != 0 && turn.endedWall < tasksExpiredWall }
-
-    /// - Parameter position: counted from the start of the current history.
-    public func historyItem(at position: UInt64, of conversation: ConversationRecord) -> Payload? {
-        guard position < conversation.historyLength else { return nil }
-        let key = ConversationRowKey(conversation.incarnation, conversation.historyStart + position)
-        return tables.historyItems[key]?.value
+    /// Nil if the item is not in the state.
+    public func historyItem(_ number: UInt64, of conversation: ConversationRecord) -> Payload? {
+        tables.historyItems[ConversationRowKey(conversation.incarnation, number)]?.value
     }
 }

@@ -19,6 +19,9 @@ extension ClusterState {
             guard known.openTurnCount < ConversationLimits.openTurns, known.lastTurn < .max else {
                 return .conversation(.tooManyTurns)
             }
+            if known.hasLoad, known.lastTurn - known.load.restoredTurns >= ConversationLimits.turnsBeforeLoad {
+                return .conversation(.notLoaded)
+            }
         }
         return hasConversationRoom(for: request) ? nil : .conversation(.full)
     }
@@ -31,7 +34,7 @@ extension ClusterState {
     }
 
     /// Turns that are already accepted may fill the budget a second time.
-    private var mayConversationsGrow: Bool { conversationBytes < 2 * conversationLimitBytes }
+    var mayConversationsGrow: Bool { conversationBytes < 2 * conversationLimitBytes }
 
     /// Queues a task that was just accepted. `continueConversations` starts it.
     mutating func addTurn(_ request: TurnRequest, as task: TaskKey, from sender: String) {
@@ -42,14 +45,17 @@ extension ClusterState {
         turn.tenant = task.tenant
         turn.taskID = task.id
         turn.sender = sender
+        turn.isPublic = request.isPublic || request.token != 0
         turn.message = keep(request.message)
         turn.createdWall = entry.wallTime
         putTurn(turn, of: &conversation)
         conversation.queuedTurns.append(turn.number)
         markActive(&conversation)
         putConversation(conversation)
-        guard request.ifBusyCode == .interrupt,
-            let running = self.turn(conversation.runningTurn, of: conversation)?.task,
+        // The first turn would be running if it did not have to wait for the load.
+        let current = conversation.hasLoad ? conversation.openTurns[0] : conversation.runningTurn
+        guard request.ifBusyCode == .interrupt, current != turn.number,
+            let running = self.turn(current, of: conversation)?.task,
             var record = tables.tasks[running], record.status != .cancelling
         else { return }
         record.cancelledBy = sender
@@ -57,10 +63,21 @@ extension ClusterState {
         cancel(&record, at: running)
     }
 
-    private func newConversation(_ name: ConversationName) -> ConversationRecord {
+    /// A placeholder, if PostgreSQL may have a conversation of this name.
+    func newConversation(_ name: ConversationName) -> ConversationRecord {
+        var conversation = emptyConversation(name, tenant: entry.tenant)
+        if mayBeArchived(name, tenant: entry.tenant) { conversation.load.requestedAt = position.now.microseconds }
+        return conversation
+    }
+
+    func emptyConversation(_ name: ConversationName, tenant: String) -> ConversationRecord {
         var conversation = ConversationRecord()
         conversation.incarnation = currentRevision.rawValue
-        conversation.tenant = entry.tenant
+        conversation.changedRevision = currentRevision.rawValue
+        conversation.generation = UInt32(generation)
+        conversation.firstResidentTurn = 1
+        conversation.progress.turnsEnd = 1
+        conversation.tenant = tenant
         conversation.name = name
         conversation.createdWall = entry.wallTime
         return conversation
@@ -88,7 +105,8 @@ extension ClusterState {
             turn.number >= conversation.lastStartedTurn, turn.number > conversation.lastCommittedTurn,
             conversation.queuedTurns.allSatisfy({ $0 > turn.number })
         else { return .conversation(.superseded) }
-        return nil
+        if awaitsLoad(conversation) { return .conversation(.notLoaded) }
+        return isLost(conversation) ? .conversation(.stateLost) : nil
     }
 
     mutating func resumeTurn(of key: TaskKey) {
@@ -111,6 +129,7 @@ extension ClusterState {
             change.state.problem(limit: ConversationLimits.stateBytes) == nil,
             change.items.allSatisfy({ !$0.isEmpty && $0.problem(limit: limit) == nil })
         else { return .invalid(field: "conversation") }
+        if let known = turn(of: key)?.conversation, awaitsLoad(known) { return .conversation(.notLoaded) }
         return change.length == 0 || mayConversationsGrow ? nil : .conversation(.full)
     }
 
@@ -118,7 +137,7 @@ extension ClusterState {
     mutating func commitTurn(of key: TaskKey, _ change: ConversationChange) {
         guard var conversation = turn(of: key)?.conversation else { return }
         if change.hasState { conversation.state = keep(change.state) }
-        if change.replacesHistory { conversation.historyStart = conversation.historyEnd }
+        if change.replacesHistory { conversation.clearHistory() }
         for item in change.items { appendHistoryItem(item, to: &conversation) }
         conversation.lastCommittedTurn = conversation.runningTurn
         putConversation(conversation)
@@ -133,6 +152,10 @@ extension ClusterState {
         let hasCommitted = number == conversation.lastCommittedTurn
         turn.statusCode = TaskStatusCode(rawValue: Int(status.rawValue)) ?? .failed
         turn.endedWall = entry.wallTime
+        // A restore has adopted the outcome of a turn whose commit is not in this log.
+        if status == .completed, !hasCommitted, awaitsLoad(conversation) {
+            conversation.lostRevision = currentRevision.rawValue
+        }
         if number == conversation.runningTurn {
             conversation.runningTurn = 0
             // A task that is still being restored has fewer checkpoints than the copy from its earlier failure.
@@ -145,11 +168,15 @@ extension ClusterState {
         }
         putTurn(turn, of: &conversation)
         dropCopiedCheckpoints(of: &conversation, keeping: hasCommitted ? 0 : ConversationLimits.unfinishedTurns)
-        let seconds = agent(tenant: key.tenant, id: conversation.name.agent)?.record.spec.idleSeconds ?? 0
-        conversation.expiresAt =
-            seconds == 0 ? 0 : position.now.adding(milliseconds: UInt64(seconds) * 1_000).microseconds
+        restartIdlePeriod(of: &conversation)
         markActive(&conversation)
         putConversation(conversation)
+    }
+
+    func restartIdlePeriod(of conversation: inout ConversationRecord) {
+        let seconds = agent(tenant: conversation.tenant, id: conversation.name.agent)?.record.spec.idleSeconds ?? 0
+        conversation.expiresAt =
+            seconds == 0 ? 0 : position.now.adding(milliseconds: UInt64(seconds) * 1_000).microseconds
     }
 
     private func copyCheckpoints(of key: TaskKey, to turn: inout TurnRecord) {
@@ -182,7 +209,7 @@ extension ClusterState {
 extension TaskSpec {
     /// A turn is one step for a worker, and only its conversation decides when it starts.
     fileprivate var canBeTurn: Bool {
-        isTurn && steps.count == 1 && hasWorkerSteps && autoExecute && dependsOn.isEmpty && !hasLineage
+        isTurn && steps.count == 1 && hasWorkerSteps && autoExecute && dependsOn.isEmpty
     }
 }
 

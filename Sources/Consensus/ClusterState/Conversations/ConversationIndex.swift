@@ -8,9 +8,11 @@ struct ConversationIndex: Sendable {
     private(set) var bytes: UInt64 = 0
     private(set) var ownerBytes = OrderedMap<BytesKey, UInt64>()
     private(set) var queuedTurns = 0
+    var archive = ConversationArchiveIndex()
 
     mutating func conversationChanged(from old: ConversationRecord?, to new: ConversationRecord?) {
         guard let record = new ?? old else { return }
+        archive.conversationChanged(record.incarnation, from: old, to: new)
         due.reschedule(NumberKey(record.incarnation), from: old?.dueAt ?? 0, to: new?.dueAt ?? 0)
         if let old, !old.hasErasure {
             names.removeValue(forKey: old.name.indexKey(tenant: old.tenant))
@@ -38,12 +40,17 @@ struct ConversationIndex: Sendable {
 
 /// A place in the list of conversations, which starts with the most recently active one.
 public struct ConversationPosition: Comparable, Sendable {
-    let revision: UInt64
-    let incarnation: UInt64
+    public let revision: UInt64
+    public let incarnation: UInt64
 
     public init(_ record: ConversationRecord) {
         revision = record.revision
         incarnation = record.incarnation
+    }
+
+    public init(revision: UInt64, incarnation: UInt64) {
+        self.revision = revision
+        self.incarnation = incarnation
     }
 
     public init?(cursor: String) {

@@ -19,4 +19,19 @@ public enum ConversationLimits {
     /// The budget of all conversations is `admission_limit_bytes` divided by this.
     static let admissionDivisor: UInt64 = 4
     static let erasureRetryMilliseconds: UInt64 = 5_000
+    /// The turns that a conversation accepts while it waits for its load, including those that end meanwhile.
+    static let turnsBeforeLoad: UInt32 = 2_000
+    public static let loadedItems = 256
+    /// The rows that an active conversation keeps in the state, normally and under memory pressure.
+    static let residentBytes: UInt64 = 1 << 20
+    static let residentBytesUnderPressure: UInt64 = 64 << 10
+    static let pinMilliseconds: UInt64 = 10_000
+    /// Of each kind: evicted, lost and deleted.
+    static let tombstones = 50_000
+    public static let historyGaps = 32
+    static let conversationsPerBatch = 256
+    /// One conversation adds at most this much to a batch, and a batch ends with the one that reaches it.
+    static let batchRows: UInt64 = 4_096
+    static let batchBytes: UInt64 = 2 << 20
+    public static let erasedTasksPerCommand = 256
 }

@@ -18,9 +18,48 @@ extension ConversationName {
 }
 
 extension ConversationRecord: PayloadBearing {
-    public var historyLength: UInt64 { historyEnd - historyStart }
+    public var historyLength: UInt64 { historyRanges.reduce(0) { $0 + ($1.upperBound - $1.lowerBound) } }
     public var openTurnCount: Int { queuedTurns.count + (runningTurn == 0 ? 0 : 1) }
 
+    public var digest: ConversationDigest { ConversationDigest(name, tenant: tenant) }
+
+    /// The numbers of the history's items.
+    private var historyRanges: [Range<UInt64>] {
+        zip([historyStart] + gaps.items.map(\.end), gaps.items.map(\.start) + [historyEnd]).map { $0..<$1 }
+    }
+
+    /// The numbers of the items from a position in the history up to the next gap or the end.
+    public func itemNumbers(from position: UInt64) -> Range<UInt64> {
+        var skipped = position
+        for range in historyRanges {
+            let length = range.upperBound - range.lowerBound
+            if skipped < length { return (range.lowerBound + skipped)..<range.upperBound }
+            skipped -= length
+        }
+        return historyEnd..<historyEnd
+    }
+
+    /// Whether the bounds of the history and its gaps are in order, and far from an overflow.
+    var hasValidHistory: Bool {
+        let bounds: [UInt64] = [historyStart] + gaps.items.flatMap { [$0.start, $0.end] } + [historyEnd, 1 << 62]
+        return gaps.items.count <= ConversationLimits.historyGaps && zip(bounds, bounds.dropFirst()).allSatisfy(<=)
+    }
+
+    mutating func clearHistory() {
+        historyStart = historyEnd
+        if hasGaps { gaps.items = [] }
+    }
+
+    /// The numbers of the turns that are given to this one if they did not commit.
+    public func uncommittedTurns(before number: UInt64) -> Range<UInt64> {
+        let oldest = number.subtractingSaturated(UInt64(ConversationLimits.unfinishedTurns))
+        return min(number, max(oldest, UInt64(lastCommittedTurn) + 1))..<number
+    }
+
+    /// It has no state and history of its own until it is loaded.
+    public var isPlaceholder: Bool { hasLoad && load.code != .restored }
+    public var turnsEnd: UInt64 { UInt64(lastTurn) + 1 }
+    var openTurns: [UInt32] { runningTurn == 0 ? queuedTurns : [runningTurn] + queuedTurns }
     var payloadParts: [PayloadPart] { state.parts }
     var footprint: UInt64 { rowBytes + state.length + ConversationLimits.conversationOverheadBytes }
 
@@ -30,9 +69,19 @@ extension ConversationRecord: PayloadBearing {
         let first: UInt64 = 1
         let second: UInt64 = 2
         if hasErasure { return max(second, erasure.resumeAt) }
-        if runningTurn == 0, !queuedTurns.isEmpty { return first }
-        if historyErased < historyStart { return second }
-        return runningTurn == 0 ? expiresAt : 0
+        if hasLoad { return load.code == .discarding ? second : 0 }
+        if hasTurnToStart { return first }
+        if firstResidentItem < historyStart { return second }
+        return [pinnedUntil, runningTurn == 0 ? expiresAt : 0].filter { $0 != 0 }.min() ?? 0
+    }
+
+    var hasTurnToStart: Bool { !hasErasure && !hasLoad && runningTurn == 0 && !queuedTurns.isEmpty }
+
+    /// The cluster time at which the grace period of its next trim or its eviction began; 0 if there is none.
+    var releasableSince: UInt64 {
+        guard !hasErasure, !hasLoad, pinnedUntil == 0 else { return 0 }
+        if progress.hasTrim { return progress.trim.storedAt }
+        return openTurnCount == 0 && progress.queuedRevision == 0 ? progress.storedAt : 0
     }
 }
 

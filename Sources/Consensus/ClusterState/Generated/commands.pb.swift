@@ -985,6 +985,72 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .streamsWritten(newValue)}
   }
 
+  /// The archive of conversations (since 13)
+  public var conversationArchiveOpened: ConversationArchiveOpened {
+    get {
+      if case .conversationArchiveOpened(let v)? = _storage._body {return v}
+      return ConversationArchiveOpened()
+    }
+    set {_uniqueStorage()._body = .conversationArchiveOpened(newValue)}
+  }
+
+  public var conversationsStored: ConversationsStored {
+    get {
+      if case .conversationsStored(let v)? = _storage._body {return v}
+      return ConversationsStored()
+    }
+    set {_uniqueStorage()._body = .conversationsStored(newValue)}
+  }
+
+  public var conversationLoaded: ConversationLoaded {
+    get {
+      if case .conversationLoaded(let v)? = _storage._body {return v}
+      return ConversationLoaded()
+    }
+    set {_uniqueStorage()._body = .conversationLoaded(newValue)}
+  }
+
+  public var conversationRequested: ConversationRequested {
+    get {
+      if case .conversationRequested(let v)? = _storage._body {return v}
+      return ConversationRequested()
+    }
+    set {_uniqueStorage()._body = .conversationRequested(newValue)}
+  }
+
+  public var conversationLossAccepted: ConversationLossAccepted {
+    get {
+      if case .conversationLossAccepted(let v)? = _storage._body {return v}
+      return ConversationLossAccepted()
+    }
+    set {_uniqueStorage()._body = .conversationLossAccepted(newValue)}
+  }
+
+  public var tasksErased: TasksErased {
+    get {
+      if case .tasksErased(let v)? = _storage._body {return v}
+      return TasksErased()
+    }
+    set {_uniqueStorage()._body = .tasksErased(newValue)}
+  }
+
+  /// Conversation tokens (since 13)
+  public var conversationTokenCreated: ConversationTokenCreated {
+    get {
+      if case .conversationTokenCreated(let v)? = _storage._body {return v}
+      return ConversationTokenCreated()
+    }
+    set {_uniqueStorage()._body = .conversationTokenCreated(newValue)}
+  }
+
+  public var conversationTokensEnded: ConversationTokensEnded {
+    get {
+      if case .conversationTokensEnded(let v)? = _storage._body {return v}
+      return ConversationTokensEnded()
+    }
+    set {_uniqueStorage()._body = .conversationTokensEnded(newValue)}
+  }
+
   /// Conversations (since 13)
   public var conversationDeleted: ConversationDeleted {
     get {
@@ -1134,6 +1200,16 @@ public nonisolated struct Command: @unchecked Sendable {
     case childSpawned(ChildSpawned)
     case messageSent(MessageSent)
     case streamsWritten(StreamsWritten)
+    /// The archive of conversations (since 13)
+    case conversationArchiveOpened(ConversationArchiveOpened)
+    case conversationsStored(ConversationsStored)
+    case conversationLoaded(ConversationLoaded)
+    case conversationRequested(ConversationRequested)
+    case conversationLossAccepted(ConversationLossAccepted)
+    case tasksErased(TasksErased)
+    /// Conversation tokens (since 13)
+    case conversationTokenCreated(ConversationTokenCreated)
+    case conversationTokensEnded(ConversationTokensEnded)
     /// Conversations (since 13)
     case conversationDeleted(ConversationDeleted)
     /// Versions of workers (since 13)
@@ -2899,7 +2975,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -3900,6 +3976,110 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .replayReported(v)
           }
         }()
+        case 190: try {
+          var v: ConversationArchiveOpened?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationArchiveOpened(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationArchiveOpened(v)
+          }
+        }()
+        case 191: try {
+          var v: ConversationsStored?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationsStored(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationsStored(v)
+          }
+        }()
+        case 192: try {
+          var v: ConversationLoaded?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationLoaded(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationLoaded(v)
+          }
+        }()
+        case 193: try {
+          var v: ConversationRequested?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationRequested(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationRequested(v)
+          }
+        }()
+        case 194: try {
+          var v: ConversationLossAccepted?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationLossAccepted(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationLossAccepted(v)
+          }
+        }()
+        case 195: try {
+          var v: TasksErased?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .tasksErased(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .tasksErased(v)
+          }
+        }()
+        case 200: try {
+          var v: ConversationTokenCreated?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationTokenCreated(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationTokenCreated(v)
+          }
+        }()
+        case 201: try {
+          var v: ConversationTokensEnded?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationTokensEnded(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationTokensEnded(v)
+          }
+        }()
         default: break
         }
       }
@@ -4217,6 +4397,38 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .replayReported?: try {
         guard case .replayReported(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 183)
+      }()
+      case .conversationArchiveOpened?: try {
+        guard case .conversationArchiveOpened(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 190)
+      }()
+      case .conversationsStored?: try {
+        guard case .conversationsStored(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 191)
+      }()
+      case .conversationLoaded?: try {
+        guard case .conversationLoaded(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 192)
+      }()
+      case .conversationRequested?: try {
+        guard case .conversationRequested(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 193)
+      }()
+      case .conversationLossAccepted?: try {
+        guard case .conversationLossAccepted(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 194)
+      }()
+      case .tasksErased?: try {
+        guard case .tasksErased(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 195)
+      }()
+      case .conversationTokenCreated?: try {
+        guard case .conversationTokenCreated(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 200)
+      }()
+      case .conversationTokensEnded?: try {
+        guard case .conversationTokensEnded(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 201)
       }()
       default: break
       }

@@ -60,6 +60,54 @@ public nonisolated enum IfBusyCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
 }
 
+public nonisolated enum ConversationLoadCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The record has only the turns that wait.
+  case placeholder // = 0
+
+  /// The record is that of an earlier generation.
+  case restored // = 1
+
+  /// PostgreSQL has a newer copy, so the restored rows are being removed.
+  case discarding // = 2
+  case discarded // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .placeholder
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .placeholder
+    case 1: self = .restored
+    case 2: self = .discarding
+    case 3: self = .discarded
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .placeholder: return 0
+    case .restored: return 1
+    case .discarding: return 2
+    case .discarded: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [ConversationLoadCode] = [
+    .placeholder,
+    .restored,
+    .discarding,
+    .discarded,
+  ]
+
+}
+
 /// Exactly one of `user` and `team` is set.
 public nonisolated struct ConversationName: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -103,6 +151,11 @@ public nonisolated struct TurnRequest: Sendable {
   /// Clears the value of `message`. Subsequent reads from it will return its default value.
   public mutating func clearMessage() {self._message = nil}
 
+  /// The ID of the conversation token that sends it, or 0. Such a turn is always public.
+  public var token: UInt64 = 0
+
+  public var isPublic: Bool = false
+
   public var ifBusyCode: IfBusyCode = .queue
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -140,18 +193,28 @@ public nonisolated struct ConversationChange: Sendable {
   fileprivate var _state: Payload? = nil
 }
 
+/// If the conversation has left the state, the proposer has checked that it exists.
 public nonisolated struct ConversationDeleted: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var incarnation: UInt64 = 0
+  public var name: ConversationName {
+    get {_name ?? ConversationName()}
+    set {_name = newValue}
+  }
+  /// Returns true if `name` has been explicitly set.
+  public var hasName: Bool {self._name != nil}
+  /// Clears the value of `name`. Subsequent reads from it will return its default value.
+  public mutating func clearName() {self._name = nil}
 
   public var requestedBy: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _name: ConversationName? = nil
 }
 
 /// Table 40, by incarnation.
@@ -247,10 +310,10 @@ public nonisolated struct ConversationRecord: @unchecked Sendable {
     set {_uniqueStorage()._historyEnd = newValue}
   }
 
-  /// The rows from here up to `history_start` are still to be removed.
-  public var historyErased: UInt64 {
-    get {_storage._historyErased}
-    set {_uniqueStorage()._historyErased = newValue}
+  /// The state has the items from this number on. Those below `history_start` are still to be removed.
+  public var firstResidentItem: UInt64 {
+    get {_storage._firstResidentItem}
+    set {_uniqueStorage()._firstResidentItem = newValue}
   }
 
   /// The bytes of its rows in tables 41 and 42, with their payloads.
@@ -275,11 +338,177 @@ public nonisolated struct ConversationRecord: @unchecked Sendable {
   /// Clears the value of `erasure`. Subsequent reads from it will return its default value.
   public mutating func clearErasure() {_uniqueStorage()._erasure = nil}
 
+  /// The state has all turns from this number on, and every open turn.
+  public var firstResidentTurn: UInt64 {
+    get {_storage._firstResidentTurn}
+    set {_uniqueStorage()._firstResidentTurn = newValue}
+  }
+
+  /// The last change that PostgreSQL needs.
+  public var changedRevision: UInt64 {
+    get {_storage._changedRevision}
+    set {_uniqueStorage()._changedRevision = newValue}
+  }
+
+  /// In a later generation of the cluster, the record must be compared with PostgreSQL's.
+  public var generation: UInt32 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
+
+  /// Set while it waits for PostgreSQL's copy. Its incarnation and the numbers of its turns are provisional until then.
+  public var load: ConversationLoad {
+    get {_storage._load ?? ConversationLoad()}
+    set {_uniqueStorage()._load = newValue}
+  }
+  /// Returns true if `load` has been explicitly set.
+  public var hasLoad: Bool {_storage._load != nil}
+  /// Clears the value of `load`. Subsequent reads from it will return its default value.
+  public mutating func clearLoad() {_uniqueStorage()._load = nil}
+
+  public var progress: ConversationProgress {
+    get {_storage._progress ?? ConversationProgress()}
+    set {_uniqueStorage()._progress = newValue}
+  }
+  /// Returns true if `progress` has been explicitly set.
+  public var hasProgress: Bool {_storage._progress != nil}
+  /// Clears the value of `progress`. Subsequent reads from it will return its default value.
+  public mutating func clearProgress() {_uniqueStorage()._progress = nil}
+
+  /// It is not evicted before this cluster time.
+  public var pinnedUntil: UInt64 {
+    get {_storage._pinnedUntil}
+    set {_uniqueStorage()._pinnedUntil = newValue}
+  }
+
+  /// The revision at which it was found to be possibly outdated; 0 if it is not.
+  public var lostRevision: UInt64 {
+    get {_storage._lostRevision}
+    set {_uniqueStorage()._lostRevision = newValue}
+  }
+
+  public var gaps: ConversationGaps {
+    get {_storage._gaps ?? ConversationGaps()}
+    set {_uniqueStorage()._gaps = newValue}
+  }
+  /// Returns true if `gaps` has been explicitly set.
+  public var hasGaps: Bool {_storage._gaps != nil}
+  /// Clears the value of `gaps`. Subsequent reads from it will return its default value.
+  public mutating func clearGaps() {_uniqueStorage()._gaps = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+public nonisolated struct ConversationLoad: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var requestedAt: UInt64 = 0
+
+  /// The turns up to this number were accepted by an earlier generation.
+  public var restoredTurns: UInt32 = 0
+
+  public var code: ConversationLoadCode = .placeholder
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// How much of a conversation PostgreSQL has. A mark is the revision of the state from which a batch was written.
+public nonisolated struct ConversationProgress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Its place in the queue of conversations to write; 0 if PostgreSQL has all of it.
+  public var queuedRevision: UInt64 = 0
+
+  /// The first and the last batch that had its head, and the last that had any of its rows.
+  public var firstMark: UInt64 = 0
+
+  public var headMark: UInt64 = 0
+
+  public var lastMark: UInt64 = 0
+
+  /// PostgreSQL has the rows below these numbers.
+  public var turnsEnd: UInt64 = 0
+
+  public var itemsEnd: UInt64 = 0
+
+  /// The cluster time at which its head was last stored or loaded.
+  public var storedAt: UInt64 = 0
+
+  /// PostgreSQL may have lost rows that have left the state.
+  public var needsCheck: Bool = false
+
+  public var trim: ConversationTrim {
+    get {_trim ?? ConversationTrim()}
+    set {_trim = newValue}
+  }
+  /// Returns true if `trim` has been explicitly set.
+  public var hasTrim: Bool {self._trim != nil}
+  /// Clears the value of `trim`. Subsequent reads from it will return its default value.
+  public mutating func clearTrim() {self._trim = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _trim: ConversationTrim? = nil
+}
+
+/// The rows below these numbers may leave the state a grace period after `stored_at`.
+public nonisolated struct ConversationTrim: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var storedAt: UInt64 = 0
+
+  public var turnsEnd: UInt64 = 0
+
+  public var itemsEnd: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The rows that neither the state nor PostgreSQL has.
+public nonisolated struct ConversationGaps: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// In ascending order. The history skips them.
+  public var items: [HistoryGap] = []
+
+  /// Turns below this number may be missing.
+  public var turnsEnd: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct HistoryGap: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var start: UInt64 = 0
+
+  public var end: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 public nonisolated struct ConversationErasure: Sendable {
@@ -313,6 +542,9 @@ public nonisolated struct TurnRecord: Sendable {
 
   public var sender: String = String()
 
+  /// Conversation tokens may read it.
+  public var isPublic: Bool = false
+
   public var message: Payload {
     get {_message ?? Payload()}
     set {_message = newValue}
@@ -328,6 +560,8 @@ public nonisolated struct TurnRecord: Sendable {
   public var statusCode: TaskStatusCode = .unspecified
 
   public var endedWall: UInt64 = 0
+
+  public var changedRevision: UInt64 = 0
 
   /// What a turn that did not commit had stored. They are copies, because its task can be evicted.
   public var checkpoints: [TurnCheckpoint] = []
@@ -394,6 +628,10 @@ nonisolated extension IfBusyCode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0IF_BUSY_CODE_QUEUE\0\u{1}IF_BUSY_CODE_REJECT\0\u{1}IF_BUSY_CODE_INTERRUPT\0")
 }
 
+nonisolated extension ConversationLoadCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CONVERSATION_LOAD_CODE_PLACEHOLDER\0\u{1}CONVERSATION_LOAD_CODE_RESTORED\0\u{1}CONVERSATION_LOAD_CODE_DISCARDING\0\u{1}CONVERSATION_LOAD_CODE_DISCARDED\0")
+}
+
 nonisolated extension ConversationName: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationName"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}agent\0\u{1}key\0\u{1}user\0\u{1}team\0")
@@ -441,7 +679,7 @@ nonisolated extension ConversationName: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{2}E\u{3}token\0\u{3}is_public\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -452,6 +690,8 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._message) }()
       case 3: try { try decoder.decodeSingularEnumField(value: &self.ifBusyCode) }()
+      case 200: try { try decoder.decodeSingularFixed64Field(value: &self.token) }()
+      case 201: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
       default: break
       }
     }
@@ -471,12 +711,20 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.ifBusyCode != .queue {
       try visitor.visitSingularEnumField(value: self.ifBusyCode, fieldNumber: 3)
     }
+    if self.token != 0 {
+      try visitor.visitSingularFixed64Field(value: self.token, fieldNumber: 200)
+    }
+    if self.isPublic != false {
+      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 201)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: TurnRequest, rhs: TurnRequest) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs._message != rhs._message {return false}
+    if lhs.token != rhs.token {return false}
+    if lhs.isPublic != rhs.isPublic {return false}
     if lhs.ifBusyCode != rhs.ifBusyCode {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -529,7 +777,7 @@ nonisolated extension ConversationChange: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationDeleted"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{3}requested_by\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}requested_by\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -537,7 +785,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.incarnation) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
       default: break
       }
@@ -545,9 +793,13 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.incarnation != 0 {
-      try visitor.visitSingularFixed64Field(value: self.incarnation, fieldNumber: 1)
-    }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._name {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
     if !self.requestedBy.isEmpty {
       try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 2)
     }
@@ -555,7 +807,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
   }
 
   public static func ==(lhs: ConversationDeleted, rhs: ConversationDeleted) -> Bool {
-    if lhs.incarnation != rhs.incarnation {return false}
+    if lhs._name != rhs._name {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -564,7 +816,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}history_erased\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0")
 
   fileprivate class _StorageClass {
     var _incarnation: UInt64 = 0
@@ -582,10 +834,18 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
     var _turnsWithCheckpoints: [UInt32] = []
     var _historyStart: UInt64 = 0
     var _historyEnd: UInt64 = 0
-    var _historyErased: UInt64 = 0
+    var _firstResidentItem: UInt64 = 0
     var _rowBytes: UInt64 = 0
     var _expiresAt: UInt64 = 0
     var _erasure: ConversationErasure? = nil
+    var _firstResidentTurn: UInt64 = 0
+    var _changedRevision: UInt64 = 0
+    var _generation: UInt32 = 0
+    var _load: ConversationLoad? = nil
+    var _progress: ConversationProgress? = nil
+    var _pinnedUntil: UInt64 = 0
+    var _lostRevision: UInt64 = 0
+    var _gaps: ConversationGaps? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -611,10 +871,18 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       _turnsWithCheckpoints = source._turnsWithCheckpoints
       _historyStart = source._historyStart
       _historyEnd = source._historyEnd
-      _historyErased = source._historyErased
+      _firstResidentItem = source._firstResidentItem
       _rowBytes = source._rowBytes
       _expiresAt = source._expiresAt
       _erasure = source._erasure
+      _firstResidentTurn = source._firstResidentTurn
+      _changedRevision = source._changedRevision
+      _generation = source._generation
+      _load = source._load
+      _progress = source._progress
+      _pinnedUntil = source._pinnedUntil
+      _lostRevision = source._lostRevision
+      _gaps = source._gaps
     }
   }
 
@@ -648,10 +916,18 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         case 13: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._turnsWithCheckpoints) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._historyStart) }()
         case 15: try { try decoder.decodeSingularUInt64Field(value: &_storage._historyEnd) }()
-        case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._historyErased) }()
+        case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._firstResidentItem) }()
         case 17: try { try decoder.decodeSingularUInt64Field(value: &_storage._rowBytes) }()
         case 18: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresAt) }()
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._erasure) }()
+        case 20: try { try decoder.decodeSingularUInt64Field(value: &_storage._firstResidentTurn) }()
+        case 21: try { try decoder.decodeSingularFixed64Field(value: &_storage._changedRevision) }()
+        case 22: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
+        case 23: try { try decoder.decodeSingularMessageField(value: &_storage._load) }()
+        case 24: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
+        case 25: try { try decoder.decodeSingularUInt64Field(value: &_storage._pinnedUntil) }()
+        case 26: try { try decoder.decodeSingularFixed64Field(value: &_storage._lostRevision) }()
+        case 27: try { try decoder.decodeSingularMessageField(value: &_storage._gaps) }()
         default: break
         }
       }
@@ -709,8 +985,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._historyEnd != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._historyEnd, fieldNumber: 15)
       }
-      if _storage._historyErased != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._historyErased, fieldNumber: 16)
+      if _storage._firstResidentItem != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._firstResidentItem, fieldNumber: 16)
       }
       if _storage._rowBytes != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._rowBytes, fieldNumber: 17)
@@ -720,6 +996,30 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       }
       try { if let v = _storage._erasure {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+      } }()
+      if _storage._firstResidentTurn != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._firstResidentTurn, fieldNumber: 20)
+      }
+      if _storage._changedRevision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._changedRevision, fieldNumber: 21)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 22)
+      }
+      try { if let v = _storage._load {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
+      } }()
+      try { if let v = _storage._progress {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+      } }()
+      if _storage._pinnedUntil != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._pinnedUntil, fieldNumber: 25)
+      }
+      if _storage._lostRevision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._lostRevision, fieldNumber: 26)
+      }
+      try { if let v = _storage._gaps {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
       } }()
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -745,14 +1045,246 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._turnsWithCheckpoints != rhs_storage._turnsWithCheckpoints {return false}
         if _storage._historyStart != rhs_storage._historyStart {return false}
         if _storage._historyEnd != rhs_storage._historyEnd {return false}
-        if _storage._historyErased != rhs_storage._historyErased {return false}
+        if _storage._firstResidentItem != rhs_storage._firstResidentItem {return false}
         if _storage._rowBytes != rhs_storage._rowBytes {return false}
         if _storage._expiresAt != rhs_storage._expiresAt {return false}
         if _storage._erasure != rhs_storage._erasure {return false}
+        if _storage._firstResidentTurn != rhs_storage._firstResidentTurn {return false}
+        if _storage._changedRevision != rhs_storage._changedRevision {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._load != rhs_storage._load {return false}
+        if _storage._progress != rhs_storage._progress {return false}
+        if _storage._pinnedUntil != rhs_storage._pinnedUntil {return false}
+        if _storage._lostRevision != rhs_storage._lostRevision {return false}
+        if _storage._gaps != rhs_storage._gaps {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ConversationLoad: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConversationLoad"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}requested_at\0\u{3}restored_turns\0\u{1}code\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.requestedAt) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.restoredTurns) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.code) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.requestedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.requestedAt, fieldNumber: 1)
+    }
+    if self.restoredTurns != 0 {
+      try visitor.visitSingularUInt32Field(value: self.restoredTurns, fieldNumber: 2)
+    }
+    if self.code != .placeholder {
+      try visitor.visitSingularEnumField(value: self.code, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ConversationLoad, rhs: ConversationLoad) -> Bool {
+    if lhs.requestedAt != rhs.requestedAt {return false}
+    if lhs.restoredTurns != rhs.restoredTurns {return false}
+    if lhs.code != rhs.code {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ConversationProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConversationProgress"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}queued_revision\0\u{3}first_mark\0\u{3}head_mark\0\u{3}last_mark\0\u{3}turns_end\0\u{3}items_end\0\u{3}stored_at\0\u{3}needs_check\0\u{1}trim\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.queuedRevision) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.firstMark) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.headMark) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.lastMark) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.turnsEnd) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.itemsEnd) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.storedAt) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.needsCheck) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._trim) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.queuedRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.queuedRevision, fieldNumber: 1)
+    }
+    if self.firstMark != 0 {
+      try visitor.visitSingularFixed64Field(value: self.firstMark, fieldNumber: 2)
+    }
+    if self.headMark != 0 {
+      try visitor.visitSingularFixed64Field(value: self.headMark, fieldNumber: 3)
+    }
+    if self.lastMark != 0 {
+      try visitor.visitSingularFixed64Field(value: self.lastMark, fieldNumber: 4)
+    }
+    if self.turnsEnd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.turnsEnd, fieldNumber: 5)
+    }
+    if self.itemsEnd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.itemsEnd, fieldNumber: 6)
+    }
+    if self.storedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.storedAt, fieldNumber: 7)
+    }
+    if self.needsCheck != false {
+      try visitor.visitSingularBoolField(value: self.needsCheck, fieldNumber: 8)
+    }
+    try { if let v = self._trim {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ConversationProgress, rhs: ConversationProgress) -> Bool {
+    if lhs.queuedRevision != rhs.queuedRevision {return false}
+    if lhs.firstMark != rhs.firstMark {return false}
+    if lhs.headMark != rhs.headMark {return false}
+    if lhs.lastMark != rhs.lastMark {return false}
+    if lhs.turnsEnd != rhs.turnsEnd {return false}
+    if lhs.itemsEnd != rhs.itemsEnd {return false}
+    if lhs.storedAt != rhs.storedAt {return false}
+    if lhs.needsCheck != rhs.needsCheck {return false}
+    if lhs._trim != rhs._trim {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ConversationTrim: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConversationTrim"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}stored_at\0\u{3}turns_end\0\u{3}items_end\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.storedAt) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.turnsEnd) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.itemsEnd) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.storedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.storedAt, fieldNumber: 1)
+    }
+    if self.turnsEnd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.turnsEnd, fieldNumber: 2)
+    }
+    if self.itemsEnd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.itemsEnd, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ConversationTrim, rhs: ConversationTrim) -> Bool {
+    if lhs.storedAt != rhs.storedAt {return false}
+    if lhs.turnsEnd != rhs.turnsEnd {return false}
+    if lhs.itemsEnd != rhs.itemsEnd {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ConversationGaps: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConversationGaps"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{3}turns_end\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.turnsEnd) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.items.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 1)
+    }
+    if self.turnsEnd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.turnsEnd, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ConversationGaps, rhs: ConversationGaps) -> Bool {
+    if lhs.items != rhs.items {return false}
+    if lhs.turnsEnd != rhs.turnsEnd {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension HistoryGap: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".HistoryGap"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}start\0\u{1}end\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.start) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.end) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.start != 0 {
+      try visitor.visitSingularUInt64Field(value: self.start, fieldNumber: 1)
+    }
+    if self.end != 0 {
+      try visitor.visitSingularUInt64Field(value: self.end, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: HistoryGap, rhs: HistoryGap) -> Bool {
+    if lhs.start != rhs.start {return false}
+    if lhs.end != rhs.end {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -800,7 +1332,7 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{4}}\u{2}is_public\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -818,6 +1350,8 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.endedWall) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.checkpoints) }()
       case 10: try { try decoder.decodeSingularUInt32Field(value: &self.omittedCheckpoints) }()
+      case 11: try { try decoder.decodeSingularFixed64Field(value: &self.changedRevision) }()
+      case 200: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
       default: break
       }
     }
@@ -858,6 +1392,12 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.omittedCheckpoints != 0 {
       try visitor.visitSingularUInt32Field(value: self.omittedCheckpoints, fieldNumber: 10)
     }
+    if self.changedRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.changedRevision, fieldNumber: 11)
+    }
+    if self.isPublic != false {
+      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 200)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -866,10 +1406,12 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.tenant != rhs.tenant {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs.sender != rhs.sender {return false}
+    if lhs.isPublic != rhs.isPublic {return false}
     if lhs._message != rhs._message {return false}
     if lhs.createdWall != rhs.createdWall {return false}
     if lhs.statusCode != rhs.statusCode {return false}
     if lhs.endedWall != rhs.endedWall {return false}
+    if lhs.changedRevision != rhs.changedRevision {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
     if lhs.omittedCheckpoints != rhs.omittedCheckpoints {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -73,6 +73,12 @@ public nonisolated struct DeletionRecord: Sendable {
 
   public var isPersisted: Bool = false
 
+  /// It is part of a conversation's erasure, so its children and cached copies are deleted too (since 13).
+  public var isErasure: Bool = false
+
+  /// The archive version under which an erased task may be cached.
+  public var cachedVersion: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -168,7 +174,7 @@ nonisolated extension TasksExpired: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension DeletionRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DeletionRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}deleted_by\0\u{3}is_persisted\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}deleted_by\0\u{3}is_persisted\0\u{4}q\u{2}is_erasure\0\u{3}cached_version\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -179,6 +185,8 @@ nonisolated extension DeletionRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.deletedBy) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.isPersisted) }()
+      case 180: try { try decoder.decodeSingularBoolField(value: &self.isErasure) }()
+      case 181: try { try decoder.decodeSingularFixed64Field(value: &self.cachedVersion) }()
       default: break
       }
     }
@@ -194,6 +202,12 @@ nonisolated extension DeletionRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.isPersisted != false {
       try visitor.visitSingularBoolField(value: self.isPersisted, fieldNumber: 3)
     }
+    if self.isErasure != false {
+      try visitor.visitSingularBoolField(value: self.isErasure, fieldNumber: 180)
+    }
+    if self.cachedVersion != 0 {
+      try visitor.visitSingularFixed64Field(value: self.cachedVersion, fieldNumber: 181)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -201,6 +215,8 @@ nonisolated extension DeletionRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.revision != rhs.revision {return false}
     if lhs.deletedBy != rhs.deletedBy {return false}
     if lhs.isPersisted != rhs.isPersisted {return false}
+    if lhs.isErasure != rhs.isErasure {return false}
+    if lhs.cachedVersion != rhs.cachedVersion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1046,6 +1046,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
   /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
   public mutating func clearLineage() {_uniqueStorage()._lineage = nil}
 
+  /// The conversation token whose budget it spends, or 0 (since 13).
+  public var conversationToken: UInt64 {
+    get {_storage._conversationToken}
+    set {_uniqueStorage()._conversationToken = newValue}
+  }
+
   /// The children that this run has started.
   public var children: UInt32 {
     get {_storage._children}
@@ -1333,6 +1339,12 @@ public nonisolated struct ApprovalRecord: @unchecked Sendable {
   public var attempt: UInt32 {
     get {_storage._attempt}
     set {_uniqueStorage()._attempt = newValue}
+  }
+
+  /// A conversation token may read and decide it (since 13).
+  public var isPublic: Bool {
+    get {_storage._isPublic}
+    set {_uniqueStorage()._isPublic = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2714,7 +2726,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}<awaits_turn\0\u{4}\u{14}approval_waits\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}<awaits_turn\0\u{4}\u{14}approval_waits\0\u{4}(conversation_token\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2782,6 +2794,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _suspensions: [Suspension] = []
     var _approvalWaits: [ApprovalRecord] = []
     var _lineage: Lineage? = nil
+    var _conversationToken: UInt64 = 0
     var _children: UInt32 = 0
     var _descendantCostMicroUsd: UInt64 = 0
     var _reservations: [BudgetReservation] = []
@@ -2864,6 +2877,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _suspensions = source._suspensions
       _approvalWaits = source._approvalWaits
       _lineage = source._lineage
+      _conversationToken = source._conversationToken
       _children = source._children
       _descendantCostMicroUsd = source._descendantCostMicroUsd
       _reservations = source._reservations
@@ -2961,6 +2975,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
         case 140: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsTurn) }()
         case 160: try { try decoder.decodeRepeatedMessageField(value: &_storage._approvalWaits) }()
+        case 200: try { try decoder.decodeSingularFixed64Field(value: &_storage._conversationToken) }()
         default: break
         }
       }
@@ -3189,6 +3204,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._approvalWaits.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._approvalWaits, fieldNumber: 160)
       }
+      if _storage._conversationToken != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._conversationToken, fieldNumber: 200)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3263,6 +3281,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._suspensions != rhs_storage._suspensions {return false}
         if _storage._approvalWaits != rhs_storage._approvalWaits {return false}
         if _storage._lineage != rhs_storage._lineage {return false}
+        if _storage._conversationToken != rhs_storage._conversationToken {return false}
         if _storage._children != rhs_storage._children {return false}
         if _storage._descendantCostMicroUsd != rhs_storage._descendantCostMicroUsd {return false}
         if _storage._reservations != rhs_storage._reservations {return false}
@@ -3563,7 +3582,7 @@ nonisolated extension EffectRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0\u{2}\u{4}countdown\0\u{1}budget\0\u{4}P\u{2}wait_name\0\u{1}attempt\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0\u{2}\u{4}countdown\0\u{1}budget\0\u{4}P\u{2}wait_name\0\u{1}attempt\0\u{4}'is_public\0")
 
   fileprivate class _StorageClass {
     var _step: UInt32 = 0
@@ -3581,6 +3600,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _budget: BudgetRequest? = nil
     var _waitName: String = String()
     var _attempt: UInt32 = 0
+    var _isPublic: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3606,6 +3626,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _budget = source._budget
       _waitName = source._waitName
       _attempt = source._attempt
+      _isPublic = source._isPublic
     }
   }
 
@@ -3639,6 +3660,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._budget) }()
         case 160: try { try decoder.decodeSingularStringField(value: &_storage._waitName) }()
         case 161: try { try decoder.decodeSingularUInt32Field(value: &_storage._attempt) }()
+        case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
         default: break
         }
       }
@@ -3696,6 +3718,9 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._attempt != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._attempt, fieldNumber: 161)
       }
+      if _storage._isPublic != false {
+        try visitor.visitSingularBoolField(value: _storage._isPublic, fieldNumber: 200)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3720,6 +3745,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._budget != rhs_storage._budget {return false}
         if _storage._waitName != rhs_storage._waitName {return false}
         if _storage._attempt != rhs_storage._attempt {return false}
+        if _storage._isPublic != rhs_storage._isPublic {return false}
         return true
       }
       if !storagesAreEqual {return false}

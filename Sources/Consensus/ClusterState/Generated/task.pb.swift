@@ -191,6 +191,9 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
 
   /// A replay has left the stored path (since 13).
   case diverged // = 9
+
+  /// The state of its conversation may be outdated (since 13).
+  case stateLost // = 10
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -209,6 +212,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     case 7: self = .rejected
     case 8: self = .internal
     case 9: self = .diverged
+    case 10: self = .stateLost
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -225,6 +229,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     case .rejected: return 7
     case .internal: return 8
     case .diverged: return 9
+    case .stateLost: return 10
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -241,6 +246,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     .rejected,
     .internal,
     .diverged,
+    .stateLost,
   ]
 
 }
@@ -647,7 +653,7 @@ nonisolated extension EffectRepeatCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension FailureReasonCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_CODE_UNSPECIFIED\0\u{1}FAILURE_REASON_CODE_AGENTS_FAILED\0\u{1}FAILURE_REASON_CODE_DEADLINE\0\u{1}FAILURE_REASON_CODE_MAX_ATTEMPTS\0\u{1}FAILURE_REASON_CODE_POISON\0\u{1}FAILURE_REASON_CODE_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CODE_BUDGET\0\u{1}FAILURE_REASON_CODE_REJECTED\0\u{1}FAILURE_REASON_CODE_INTERNAL\0\u{1}FAILURE_REASON_CODE_DIVERGED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_CODE_UNSPECIFIED\0\u{1}FAILURE_REASON_CODE_AGENTS_FAILED\0\u{1}FAILURE_REASON_CODE_DEADLINE\0\u{1}FAILURE_REASON_CODE_MAX_ATTEMPTS\0\u{1}FAILURE_REASON_CODE_POISON\0\u{1}FAILURE_REASON_CODE_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CODE_BUDGET\0\u{1}FAILURE_REASON_CODE_REJECTED\0\u{1}FAILURE_REASON_CODE_INTERNAL\0\u{1}FAILURE_REASON_CODE_DIVERGED\0\u{1}FAILURE_REASON_CODE_STATE_LOST\0")
 }
 
 nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

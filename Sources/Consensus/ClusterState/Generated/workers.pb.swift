@@ -749,6 +749,9 @@ public nonisolated struct ApprovalRequested: Sendable {
   /// A rejection offers the step again instead of failing it.
   public var returnsRejection: Bool = false
 
+  /// A conversation token may read and decide it (since 13).
+  public var isPublic: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -827,6 +830,12 @@ public nonisolated struct WaitRequested: @unchecked Sendable {
   /// Clears the value of `details`. Subsequent reads from it will return its default value.
   public mutating func clearDetails() {_uniqueStorage()._details = nil}
 
+  /// A conversation token may read and decide it (since 13).
+  public var isPublic: Bool {
+    get {_storage._isPublic}
+    set {_uniqueStorage()._isPublic = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -859,51 +868,68 @@ public nonisolated struct StepSuspended: Sendable {
 }
 
 /// Accepts a child task and stores its ID as a checkpoint, unless the name has content already (since 12).
-public nonisolated struct ChildSpawned: Sendable {
+public nonisolated struct ChildSpawned: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var holder: StepHolder {
-    get {_holder ?? StepHolder()}
-    set {_holder = newValue}
+    get {_storage._holder ?? StepHolder()}
+    set {_uniqueStorage()._holder = newValue}
   }
   /// Returns true if `holder` has been explicitly set.
-  public var hasHolder: Bool {self._holder != nil}
+  public var hasHolder: Bool {_storage._holder != nil}
   /// Clears the value of `holder`. Subsequent reads from it will return its default value.
-  public mutating func clearHolder() {self._holder = nil}
+  public mutating func clearHolder() {_uniqueStorage()._holder = nil}
 
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  public var call: String = String()
+  public var call: String {
+    get {_storage._call}
+    set {_uniqueStorage()._call = newValue}
+  }
 
-  public var startedWall: UInt64 = 0
+  public var startedWall: UInt64 {
+    get {_storage._startedWall}
+    set {_uniqueStorage()._startedWall = newValue}
+  }
 
   public var child: ChildRecord {
-    get {_child ?? ChildRecord()}
-    set {_child = newValue}
+    get {_storage._child ?? ChildRecord()}
+    set {_uniqueStorage()._child = newValue}
   }
   /// Returns true if `child` has been explicitly set.
-  public var hasChild: Bool {self._child != nil}
+  public var hasChild: Bool {_storage._child != nil}
   /// Clears the value of `child`. Subsequent reads from it will return its default value.
-  public mutating func clearChild() {self._child = nil}
+  public mutating func clearChild() {_uniqueStorage()._child = nil}
 
   public var spec: TaskSpec {
-    get {_spec ?? TaskSpec()}
-    set {_spec = newValue}
+    get {_storage._spec ?? TaskSpec()}
+    set {_uniqueStorage()._spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {self._spec != nil}
+  public var hasSpec: Bool {_storage._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {self._spec = nil}
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+
+  /// Makes the child a turn of the conversation that its parent descends from (since 13).
+  public var turn: TurnRequest {
+    get {_storage._turn ?? TurnRequest()}
+    set {_uniqueStorage()._turn = newValue}
+  }
+  /// Returns true if `turn` has been explicitly set.
+  public var hasTurn: Bool {_storage._turn != nil}
+  /// Clears the value of `turn`. Subsequent reads from it will return its default value.
+  public mutating func clearTurn() {_uniqueStorage()._turn = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _holder: StepHolder? = nil
-  fileprivate var _child: ChildRecord? = nil
-  fileprivate var _spec: TaskSpec? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Table 33, by (tenant, task id, step ordinal, kind, name). Before 12 it is kept until the step is settled.
@@ -1019,6 +1045,12 @@ public nonisolated struct CheckpointRecord: @unchecked Sendable {
   public var isDiscarded: Bool {
     get {_storage._isDiscarded}
     set {_uniqueStorage()._isDiscarded = newValue}
+  }
+
+  /// It was discarded because a message that the step had received before it was dropped (since 13).
+  public var followsDroppedMessage: Bool {
+    get {_storage._followsDroppedMessage}
+    set {_uniqueStorage()._followsDroppedMessage = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1964,7 +1996,7 @@ nonisolated extension ModelCaller: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}subject\0\u{1}details\0\u{3}timeout_milliseconds\0\u{3}returns_rejection\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}subject\0\u{1}details\0\u{3}timeout_milliseconds\0\u{3}returns_rejection\0\u{4}B\u{3}is_public\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1978,6 +2010,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
       case 4: try { try decoder.decodeSingularMessageField(value: &self._details) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.timeoutMilliseconds) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.returnsRejection) }()
+      case 200: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
       default: break
       }
     }
@@ -2006,6 +2039,9 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.returnsRejection != false {
       try visitor.visitSingularBoolField(value: self.returnsRejection, fieldNumber: 6)
     }
+    if self.isPublic != false {
+      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 200)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2016,6 +2052,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._details != rhs._details {return false}
     if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
     if lhs.returnsRejection != rhs.returnsRejection {return false}
+    if lhs.isPublic != rhs.isPublic {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2023,7 +2060,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WaitRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0\u{2}Y\u{2}subject\0\u{1}details\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0\u{2}Y\u{2}subject\0\u{1}details\0\u{4}'is_public\0")
 
   fileprivate class _StorageClass {
     var _holder: StepHolder? = nil
@@ -2035,6 +2072,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
     var _takesOutcome: Bool = false
     var _subject: String = String()
     var _details: Payload? = nil
+    var _isPublic: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2054,6 +2092,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       _takesOutcome = source._takesOutcome
       _subject = source._subject
       _details = source._details
+      _isPublic = source._isPublic
     }
   }
 
@@ -2081,6 +2120,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._takesOutcome) }()
         case 160: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
         case 161: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
         default: break
         }
       }
@@ -2120,6 +2160,9 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       try { if let v = _storage._details {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 161)
       } }()
+      if _storage._isPublic != false {
+        try visitor.visitSingularBoolField(value: _storage._isPublic, fieldNumber: 200)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2138,6 +2181,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         if _storage._takesOutcome != rhs_storage._takesOutcome {return false}
         if _storage._subject != rhs_storage._subject {return false}
         if _storage._details != rhs_storage._details {return false}
+        if _storage._isPublic != rhs_storage._isPublic {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2188,58 +2232,111 @@ nonisolated extension StepSuspended: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ChildSpawned: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ChildSpawned"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}child\0\u{1}spec\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}child\0\u{1}spec\0\u{2}V\u{3}turn\0")
+
+  fileprivate class _StorageClass {
+    var _holder: StepHolder? = nil
+    var _name: String = String()
+    var _call: String = String()
+    var _startedWall: UInt64 = 0
+    var _child: ChildRecord? = nil
+    var _spec: TaskSpec? = nil
+    var _turn: TurnRequest? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _holder = source._holder
+      _name = source._name
+      _call = source._call
+      _startedWall = source._startedWall
+      _child = source._child
+      _spec = source._spec
+      _turn = source._turn
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.call) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._child) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._holder) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._call) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._startedWall) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._child) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 220: try { try decoder.decodeSingularMessageField(value: &_storage._turn) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._holder {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._holder {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._call.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._call, fieldNumber: 3)
+      }
+      if _storage._startedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._startedWall, fieldNumber: 4)
+      }
+      try { if let v = _storage._child {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._turn {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
+      } }()
     }
-    if !self.call.isEmpty {
-      try visitor.visitSingularStringField(value: self.call, fieldNumber: 3)
-    }
-    if self.startedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 4)
-    }
-    try { if let v = self._child {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._spec {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ChildSpawned, rhs: ChildSpawned) -> Bool {
-    if lhs._holder != rhs._holder {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.call != rhs.call {return false}
-    if lhs.startedWall != rhs.startedWall {return false}
-    if lhs._child != rhs._child {return false}
-    if lhs._spec != rhs._spec {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._holder != rhs_storage._holder {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._call != rhs_storage._call {return false}
+        if _storage._startedWall != rhs_storage._startedWall {return false}
+        if _storage._child != rhs_storage._child {return false}
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._turn != rhs_storage._turn {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2247,7 +2344,7 @@ nonisolated extension ChildSpawned: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0\u{1}wait\0\u{1}message\0\u{1}child\0\u{3}rejected_by\0\u{3}is_expired\0\u{3}is_discarded\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0\u{1}wait\0\u{1}message\0\u{1}child\0\u{3}rejected_by\0\u{3}is_expired\0\u{3}is_discarded\0\u{4}M\u{3}follows_dropped_message\0")
 
   fileprivate class _StorageClass {
     var _value: Payload? = nil
@@ -2265,6 +2362,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _rejectedBy: String = String()
     var _isExpired: Bool = false
     var _isDiscarded: Bool = false
+    var _followsDroppedMessage: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2290,6 +2388,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       _rejectedBy = source._rejectedBy
       _isExpired = source._isExpired
       _isDiscarded = source._isDiscarded
+      _followsDroppedMessage = source._followsDroppedMessage
     }
   }
 
@@ -2323,6 +2422,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._rejectedBy) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isExpired) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._isDiscarded) }()
+        case 220: try { try decoder.decodeSingularBoolField(value: &_storage._followsDroppedMessage) }()
         default: break
         }
       }
@@ -2380,6 +2480,9 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._isDiscarded != false {
         try visitor.visitSingularBoolField(value: _storage._isDiscarded, fieldNumber: 15)
       }
+      if _storage._followsDroppedMessage != false {
+        try visitor.visitSingularBoolField(value: _storage._followsDroppedMessage, fieldNumber: 220)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2404,6 +2507,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._rejectedBy != rhs_storage._rejectedBy {return false}
         if _storage._isExpired != rhs_storage._isExpired {return false}
         if _storage._isDiscarded != rhs_storage._isDiscarded {return false}
+        if _storage._followsDroppedMessage != rhs_storage._followsDroppedMessage {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -94,6 +94,7 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
     case rejected = 7
     case `internal` = 8
     case diverged = 9
+    case stateLost = 10
 
     public var name: String {
         switch self {
@@ -106,6 +107,7 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
         case .rejected: "rejected"
         case .internal: "internal"
         case .diverged: "diverged"
+        case .stateLost: "state_lost"
         }
     }
 }

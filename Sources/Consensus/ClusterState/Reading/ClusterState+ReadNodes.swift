@@ -33,8 +33,9 @@ extension ClusterState {
     public var nextTimer: ClusterTime? {
         guard isCreated else { return nil }
         if hasWork { return position.now }
-        var next = indexes.conversations.due.first.map { max($0.time, position.now) }
+        var next = nextConversationWork.map { max($0, position.now) }
         if let timer = indexes.timers.first?.time { next = min(timer, next ?? timer) }
+        if let expiry = indexes.conversationTokens.due.first?.time { next = min(expiry, next ?? expiry) }
         if let timeout = nextTimeout { next = min(timeout, next ?? timeout) }
         return next
     }

@@ -133,6 +133,12 @@ extension ClusterState {
         case .models: return tables.models.restore(key: key, record: record) != nil
         case .streams: return tables.streams.restore(key: key, record: record) != nil
         case .instructions: return tables.instructions.restore(key: key, record: record) != nil
+        case .conversationTokens:
+            guard let (key, record) = tables.conversationTokens.restore(key: key, record: record),
+                record.id == key.value, record.isValid(limits)
+            else { return false }
+            indexes.conversationTokens.tokenChanged(from: nil, to: record)
+            return true
         case .budgets:
             guard let (key, record) = tables.budgets.restore(key: key, record: record) else { return false }
             indexes.keptBudgetChanged(key, from: nil, to: record)
@@ -144,6 +150,14 @@ extension ClusterState {
             else { return false }
             indexes.conversations.conversationChanged(from: nil, to: record)
             return restorePayloads(of: record)
+        case .conversationArchive: return tables.conversationArchive.restore(key: key, record: record) != nil
+        case .conversationBuckets: return tables.conversationBuckets.restore(key: key, record: record) != nil
+        case .conversationTombstones:
+            guard let (key, record) = tables.conversationTombstones.restore(key: key, record: record) else {
+                return false
+            }
+            indexes.conversations.archive.tombstoneChanged(key, from: nil, to: record)
+            return true
         case .turns:
             guard let (key, record) = tables.turns.restore(key: key, record: record), record.number == key.number
             else { return false }

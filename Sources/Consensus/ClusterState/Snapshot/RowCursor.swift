@@ -60,8 +60,12 @@ struct RowCursor: Sendable {
         case .streams: append(tables.streams, to: &bytes, limit)
         case .instructions: append(tables.instructions, to: &bytes, limit)
         case .replays: append(tables.replays, to: &bytes, limit)
+        case .conversationTokens: append(tables.conversationTokens, to: &bytes, limit)
         case .budgets: append(tables.budgets, to: &bytes, limit)
         case .conversations: append(tables.conversations, to: &bytes, limit)
+        case .conversationArchive: append(tables.conversationArchive, to: &bytes, limit)
+        case .conversationTombstones: append(tables.conversationTombstones, to: &bytes, limit)
+        case .conversationBuckets: append(tables.conversationBuckets, to: &bytes, limit)
         case .turns: append(tables.turns, to: &bytes, limit)
         case .historyItems: append(tables.historyItems, to: &bytes, limit)
         }

@@ -23,6 +23,7 @@ struct Indexes: Sendable {
     private(set) var bindings = BindingIndex()
     private(set) var waits = WaitIndex()
     var sources = SourceIndex()
+    var conversationTokens = ConversationTokenIndex()
     var conversations = ConversationIndex()
     private(set) var restoring = OrderedSet<TaskKey>()
     private(set) var dependents = OrderedSet<DependentKey>()

@@ -44,6 +44,10 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case conversations = 40
     case turns = 41
     case historyItems = 42
+    case conversationArchive = 43
+    case conversationTombstones = 44
+    case conversationBuckets = 45
+    case conversationTokens = 46
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

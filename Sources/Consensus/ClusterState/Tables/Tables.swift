@@ -39,9 +39,13 @@ struct Tables: Sendable {
     var instructions = Table<BytesKey, Row<Instructions>>(.instructions)
     var replays = Table<NumberKey, Row<ReplayRecord>>(.replays)
     var budgets = Table<TaskKey, Row<BudgetRecord>>(.budgets)
+    var conversationTokens = Table<NumberKey, Row<ConversationTokenRecord>>(.conversationTokens)
     var conversations = Table<NumberKey, Row<ConversationRecord>>(.conversations)
     var turns = Table<ConversationRowKey, PackedRow<TurnRecord>>(.turns)
     var historyItems = Table<ConversationRowKey, PackedRow<HistoryItemRecord>>(.historyItems)
+    var conversationArchive = Table<SingleKey, Row<ConversationArchiveRecord>>(.conversationArchive)
+    var conversationTombstones = Table<ConversationDigest, Row<ConversationTombstone>>(.conversationTombstones)
+    var conversationBuckets = Table<NumberKey, Row<ConversationBucket>>(.conversationBuckets)
 }
 
 extension Tables {
@@ -59,8 +63,11 @@ extension Tables {
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
             "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
             "queues": queues.count, "streams": streams.count, "instructions": instructions.count,
+            "conversation_tokens": conversationTokens.count,
             "replays": replays.count, "budgets": budgets.count, "conversations": conversations.count,
             "turns": turns.count, "history_items": historyItems.count,
+            "conversation_archive": conversationArchive.count, "conversation_buckets": conversationBuckets.count,
+            "conversation_tombstones": conversationTombstones.count,
         ]
     }
 

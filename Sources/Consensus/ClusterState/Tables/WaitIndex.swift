@@ -22,8 +22,14 @@ struct WaitIndex: Sendable {
     private(set) var deadlines = OrderedSet<Entry<UInt64>>()
     /// The unfinished tasks, under each of their ancestors.
     private(set) var descendants = OrderedSet<Entry<TaskKey>>()
+    /// The same for finished tasks.
+    private(set) var finishedDescendants = OrderedSet<Entry<TaskKey>>()
     /// Those of `descendants` that have reserved budget.
     private(set) var reserving = OrderedSet<Entry<TaskKey>>()
+    /// The unfinished tasks of each conversation token, those that it has sent, and those that have reserved budget.
+    private(set) var tokenTasks = OrderedSet<Entry<UInt64>>()
+    private(set) var tokenTurns = OrderedSet<Entry<UInt64>>()
+    private(set) var tokenReserving = OrderedSet<Entry<UInt64>>()
     /// By the permit of the concurrency key that the task holds.
     private(set) var keyHolders = OrderedSet<Entry<BytesKey>>()
     private(set) var suspendedSteps = 0
@@ -39,7 +45,15 @@ struct WaitIndex: Sendable {
         }
         deadlines.move(key, from: old?.runningDeadline, to: new?.runningDeadline)
         keyHolders.move(key, from: old?.keyPermit(of: key), to: new?.keyPermit(of: key))
+        if old?.spendingToken != nil || new?.spendingToken != nil {
+            tokenTasks.move(key, from: old?.spendingToken, to: new?.spendingToken)
+            tokenTurns.move(key, from: old?.sendingToken, to: new?.sendingToken)
+            tokenReserving.move(key, from: old?.reservingToken, to: new?.reservingToken)
+        }
         for ancestor in (new ?? old)?.ancestors(of: key) ?? [] {
+            finishedDescendants.move(
+                key, from: old?.status.isTerminal == true ? ancestor : nil,
+                to: new?.status.isTerminal == true ? ancestor : nil)
             descendants.move(
                 key, from: old?.status.isTerminal == false ? ancestor : nil,
                 to: new?.status.isTerminal == false ? ancestor : nil)
@@ -75,6 +89,10 @@ extension TaskRecord {
     }
 
     var allReservations: [BudgetReservation] { reservations + jobs.flatMap(\.lease.reservations) }
+
+    fileprivate var spendingToken: UInt64? { conversationToken == 0 || status.isTerminal ? nil : conversationToken }
+    fileprivate var sendingToken: UInt64? { hasLineage ? nil : spendingToken }
+    fileprivate var reservingToken: UInt64? { allReservations.isEmpty ? nil : spendingToken }
 
     fileprivate var runningDeadline: UInt64? { deadlineAt == 0 || deadlineElapsed == 0 ? nil : deadlineElapsed }
 

@@ -1,6 +1,15 @@
 // Generated from /openapi.json by ./cluster/dashboard --types. Do not edit.
 
 export interface Schemas {
+  "AGUIRequest": {
+    "messages": Array<Record<string, unknown>>;
+    "resume"?: unknown;
+    "runId": string;
+    "threadId": string;
+  };
+  "AISDKRequest": {
+    "messages": Array<Record<string, unknown>>;
+  };
   "APIKey": {
     "created_at"?: string;
     "expires_at"?: string | null;
@@ -198,6 +207,9 @@ export interface Schemas {
       "total_tokens"?: number;
     };
   };
+  "ChatMessages": {
+    "messages": Array<Record<string, unknown>>;
+  };
   "ChatRequest": {
     "audio"?: never | null;
     "function_call"?: never | null;
@@ -308,6 +320,7 @@ export interface Schemas {
       "call": string | null;
       "discarded"?: boolean;
       "error"?: Record<string, unknown>;
+      "follows_dropped_message"?: boolean;
       "name": string;
       "pending"?: boolean;
       "sequence": number;
@@ -477,6 +490,7 @@ export interface Schemas {
     "key": string;
     "queued_turns": number;
     "state": unknown;
+    "state_lost": boolean;
     "team": string | null;
     "turns": number;
     "updated_at": string;
@@ -490,6 +504,13 @@ export interface Schemas {
   "ConversationList": {
     "conversations": Array<Schemas["ConversationSummary"]>;
     "next_cursor": string | null;
+    "unreadable": number;
+  };
+  "ConversationName": {
+    "agent": string;
+    "key": string;
+    "team"?: string;
+    "user"?: string;
   };
   "ConversationSummary": {
     "agent": string;
@@ -497,10 +518,16 @@ export interface Schemas {
     "history_length": number;
     "key": string;
     "queued_turns": number;
+    "state_lost": boolean;
     "team": string | null;
     "turns": number;
     "updated_at": string;
     "user": string | null;
+  };
+  "ConversationToken": {
+    "expires_at": string;
+    "sender": string;
+    "token": string;
   };
   "CreatedAPIKey": {
     "created_at"?: string;
@@ -879,6 +906,7 @@ export interface Schemas {
     "checkpoints": Record<string, unknown>;
     "conversation"?: {
       "key": string;
+      "public"?: boolean;
       "turn": number;
     };
     "created_by": string;
@@ -1180,6 +1208,19 @@ export interface Schemas {
     "team"?: string | null;
     "tools"?: Array<string>;
   };
+  "NewConversationToken": {
+    "agent": string;
+    "budget_usd"?: number;
+    "connections"?: number;
+    "key": string;
+    "message_bytes"?: number;
+    "messages"?: number;
+    "messages_per_minute"?: number;
+    "queued_turns"?: number;
+    "seconds"?: number;
+    "team"?: string;
+    "user"?: string;
+  };
   "NewFeedback": {
     "comment"?: string;
     "score": number;
@@ -1212,6 +1253,7 @@ export interface Schemas {
   "NewRule": {
     "action"?: Record<string, unknown> | null;
     "baseline_target"?: string | null;
+    "conversation"?: Record<string, unknown> | null;
     "dedupe_key"?: string | null;
     "enabled"?: boolean | null;
     "events": Array<string>;
@@ -1295,6 +1337,7 @@ export interface Schemas {
     "on_deadline"?: "fail" | "cancel";
     "parameters"?: Record<string, unknown>;
     "priority"?: number;
+    "public"?: boolean;
     "secret"?: string;
     "target"?: string | null;
     "title"?: string;
@@ -1319,6 +1362,7 @@ export interface Schemas {
     "occurred_at": string;
     "read_at": string | null;
     "reason"?: string | null;
+    "request"?: string | null;
     "step"?: string | null;
     "summary"?: string | null;
     "task_id": string;
@@ -1575,7 +1619,7 @@ export interface Schemas {
   };
   "ResealResult": {
     "failures": Array<{
-      "kind": "secrets" | "integrations" | "mcp_servers" | "checkpoints" | "resume_data";
+      "kind": "secrets" | "integrations" | "mcp_servers" | "checkpoints" | "resume_data" | "conversations";
       "name": string;
       "reason": string;
     }>;
@@ -1645,6 +1689,7 @@ export interface Schemas {
   "Rule": {
     "action"?: Record<string, unknown>;
     "baseline_target"?: string;
+    "conversation"?: Record<string, unknown>;
     "created_at": string;
     "dedupe_key"?: string;
     "enabled": boolean;
@@ -1665,6 +1710,7 @@ export interface Schemas {
   "RuleChange": {
     "action"?: Record<string, unknown> | null;
     "baseline_target"?: string | null;
+    "conversation"?: Record<string, unknown> | null;
     "dedupe_key"?: string | null;
     "enabled"?: boolean | null;
     "events"?: Array<string>;
@@ -1745,6 +1791,7 @@ export interface Schemas {
   };
   "SealedCounts": {
     "checkpoints": number;
+    "conversations": number;
     "integrations": number;
     "mcp_servers": number;
     "resume_data": number;
@@ -2000,6 +2047,7 @@ export interface Schemas {
         "call": string | null;
         "discarded"?: boolean;
         "error"?: Record<string, unknown>;
+        "follows_dropped_message"?: boolean;
         "name": string;
         "pending"?: boolean;
         "sequence": number;
@@ -2430,6 +2478,13 @@ export interface Schemas {
     "key_id"?: string;
     "to": string;
   };
+  "WorkSend": {
+    "call"?: string;
+    "lease": string;
+    "message": Record<string, unknown>;
+    "name": string;
+    "started"?: number;
+  };
   "WorkSpawn": {
     "call"?: string;
     "detached"?: boolean;
@@ -2447,6 +2502,7 @@ export interface Schemas {
     "approval"?: {
       "details"?: Record<string, unknown>;
       "name": string;
+      "public"?: boolean;
       "subject"?: string;
     };
     "call"?: string;
@@ -2668,6 +2724,7 @@ export interface Operations {
       "query"?: {
         "team"?: string;
         "user"?: string;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["Conversation"];
@@ -2683,6 +2740,7 @@ export interface Operations {
         "user"?: string;
         "start"?: number;
         "limit"?: number;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["ConversationHistory"];
@@ -2698,6 +2756,7 @@ export interface Operations {
         "user"?: string;
         "limit"?: number;
         "before"?: number;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["TurnList"];
@@ -2816,6 +2875,32 @@ export interface Operations {
     "options": Record<string, unknown>;
     "response": Schemas["CallbackKeys"];
   };
+  "GET /api/v1/chat/ag-ui/messages": {
+    "options": {
+      "query"?: {
+        "turns"?: number;
+        "before"?: string;
+      };
+    };
+    "response": Schemas["ChatMessages"];
+  };
+  "GET /api/v1/chat/ai-sdk/messages": {
+    "options": {
+      "query"?: {
+        "turns"?: number;
+        "before"?: string;
+      };
+    };
+    "response": Schemas["ChatMessages"];
+  };
+  "GET /api/v1/chat/ai-sdk/{chat_id}/stream": {
+    "options": {
+      "path": {
+        "chat_id": string | number;
+      };
+    };
+    "response": null;
+  };
   "GET /api/v1/cluster": {
     "options": Record<string, unknown>;
     "response": Schemas["Cluster"];
@@ -2834,6 +2919,7 @@ export interface Operations {
         "agent"?: string;
         "limit"?: number;
         "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["ConversationList"];
@@ -3646,6 +3732,19 @@ export interface Operations {
     };
     "response": Schemas["ProviderCheck"];
   };
+  "POST /api/v1/agents/{agent_id}/conversations/{key}/accept-loss": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+    };
+    "response": null;
+  };
   "POST /api/v1/agents/{agent_id}/conversations/{key}/messages": {
     "options": {
       "path": {
@@ -3667,6 +3766,18 @@ export interface Operations {
       "body": Schemas["NewAPIKey"];
     };
     "response": Schemas["CreatedAPIKey"];
+  };
+  "POST /api/v1/auth/conversation-tokens": {
+    "options": {
+      "body": Schemas["NewConversationToken"];
+    };
+    "response": Schemas["ConversationToken"];
+  };
+  "POST /api/v1/auth/conversation-tokens/revoke": {
+    "options": {
+      "body": Schemas["ConversationName"];
+    };
+    "response": null;
   };
   "POST /api/v1/auth/login": {
     "options": {
@@ -3716,6 +3827,22 @@ export interface Operations {
     };
     "response": Schemas["AutomationStatus"];
   };
+  "POST /api/v1/chat/ag-ui": {
+    "options": {
+      "body": Schemas["AGUIRequest"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/chat/ai-sdk": {
+    "options": {
+      "body": Schemas["AISDKRequest"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/chat/stop": {
+    "options": Record<string, unknown>;
+    "response": null;
+  };
   "POST /api/v1/cluster/graph/rebuild": {
     "options": {
       "body"?: Schemas["Nothing"];
@@ -3762,6 +3889,10 @@ export interface Operations {
       "body"?: Schemas["LeadershipTransfer"];
     };
     "response": Schemas["Cluster"] | Schemas["MemberChange"];
+  };
+  "POST /api/v1/conversations/accept-loss": {
+    "options": Record<string, unknown>;
+    "response": null;
   };
   "POST /api/v1/dead-letters/{task_id}/replay": {
     "options": {
@@ -4132,6 +4263,12 @@ export interface Operations {
       "body": Schemas["WorkLog"];
     };
     "response": null;
+  };
+  "POST /api/v1/work/send": {
+    "options": {
+      "body": Schemas["WorkSend"];
+    };
+    "response": Schemas["Checkpoint"];
   };
   "POST /api/v1/work/spawn": {
     "options": {

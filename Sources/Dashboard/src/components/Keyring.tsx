@@ -17,6 +17,7 @@ const kinds: Array<[keyof Counts, string]> = [
   ["mcp_servers", "MCP servers"],
   ["checkpoints", "Checkpoints"],
   ["resume_data", "Resume data"],
+  ["conversations", "Conversations"],
 ];
 
 /** A listing scans the stores, so the writes of a reseal must not repeat it at once. */

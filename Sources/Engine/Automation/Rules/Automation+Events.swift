@@ -75,8 +75,11 @@ extension Automation {
                     guard isRedelivery || earlier == nil && entry.isProcessed != true,
                         Filter.mismatch(rule.definition["filter"] ?? [:], in: item.context) == nil
                     else { continue }
-                    if let later = throttle.admit(rule, at: now) {
-                        postponed = later
+                    let waiting = WaitingMessage(of: rule, item, eventID: document.id, receivedWall: entry.receivedWall)
+                    let isBehind = waiting?.isBehindAnother(in: log.state) == true
+                    if let later = isBehind ? WaitingMessage.retryTime(after: now) : throttle.admit(rule, at: now) {
+                        if let mark = waiting?.marking(in: log.state), try await !save(mark) { return .now }
+                        postponed = min(later, postponed ?? later)
                         break
                     }
                     let committed = entry.firings
@@ -87,6 +90,7 @@ extension Automation {
                             transaction.command.message.origin.eventID = document.id
                             transaction.command.message.origin.firing = UInt32(entry.firings.count)
                         }
+                        waiting?.unmark(in: &transaction)
                         entry.firings.append(firing)
                         guard try await save(transaction, act: act) else { return .now }
                         report(firing, of: rule)
@@ -95,6 +99,7 @@ extension Automation {
                         guard !error.isClusterFault else { throw error }
                         // The other rules fire now, and the event is retried for this one.
                         entry.firings = committed
+                        if let mark = waiting?.marking(in: log.state), try await !save(mark) { return .now }
                         failure = error
                         break
                     }
@@ -132,7 +137,8 @@ extension Automation {
         if let event = document.taskEvent {
             let (task, findings) = try await intake.task(event.taskID)
             context = try await TaskEvents.context(
-                of: task, findings, at: event, document.record.automation, url: url(ofTask: event.taskID)
+                of: task, findings, at: event, document.record.automation, url: url(ofTask: event.taskID),
+                request: log.state.approvalRequestID(of: event)
             )
             .appending(["event_type": .string(entry.type)])
         }
@@ -219,6 +225,13 @@ extension Automation {
             transaction.command.message = sent
             firing.outcome = .sent
             firing.taskID = sent.taskID
+        } else if let conversation = ConversationTemplate(rule) {
+            var turn = try await conversation.prepare(with: item.context, owners, intake)
+            turn.spec.automation = try automation(
+                of: rule, item, depth: trigger.task.depth + 1, reserving: TaskSpec.turnContextOverheadBytes)
+            transaction.command.tasks = [turn]
+            firing.outcome = .submitted
+            firing.taskID = turn.taskID
         } else if let template = rule.definition["task"] {
             if let key = message?.concurrencyKey(with: item.context), !key.isEmpty {
                 // Of the events that find no task for this key at the same time, only one starts it.
@@ -239,17 +252,28 @@ extension Automation {
         return (firing, transaction)
     }
 
+    private func automation(of rule: Rule, _ item: Trigger.Item, depth: UInt32, reserving spareBytes: Int = 0)
+        throws(AutomationError) -> TaskAutomation
+    {
+        let context: JSONValue = [
+            "rule": .string(rule.name), "origin": item.context["event"] ?? item.context["origin"] ?? [:],
+        ]
+        var automation = TaskAutomation()
+        automation.source = rule.id
+        automation.depth = depth
+        automation.context = Data(context.written())
+        guard automation.context.count + spareBytes <= Limits.version1.contextBytes else {
+            throw .invalid("event", "is too large")
+        }
+        return automation
+    }
+
     /// The rule's task, after its baseline if it has one.
     private func tasks(
         of rule: Rule, _ template: JSONValue, _ item: Trigger.Item, depth: UInt32, _ intake: any TaskIntake
     ) async throws(AutomationError) -> [SubmitTask] {
         let principal = try await owners.submitter(rule.owner)
-        let context: JSONValue = [
-            "rule": .string(rule.name), "origin": item.context["event"] ?? item.context["origin"] ?? [:],
-        ]
-        var automation = TaskAutomation()
-        (automation.source, automation.depth, automation.context) = (rule.id, depth, Data(context.written()))
-        guard automation.context.count <= Limits.version1.contextBytes else { throw .invalid("event", "is too large") }
+        var automation = try automation(of: rule, item, depth: depth)
         var task = try await TaskTemplate(template: template).prepare(
             with: item.context, automation, for: principal, intake)
         guard let target = rule.definition["baseline_target"],

@@ -101,6 +101,14 @@ extension Automation {
             faults += Template.faults(in: definition[name] ?? .null, named: name, examples: examples)
         }
         if isOnTasks { _ = try await owners.principal(rule.owner, needing: .readTasks, path: "/api/v1/tasks") }
+        if let conversation = ConversationTemplate(rule) {
+            for name in ["task", "action", "message", "baseline_target"] where definition[name] != nil {
+                faults.append(FieldFault("conversation", "cannot be combined with \(name)"))
+            }
+            try (faults + conversation.faults(examples: examples)).check()
+            try await conversation.check(owners, intake)
+            return rule
+        }
         if let message = definition["message"] {
             guard state.supportsSuspensions else {
                 throw .conflict(
@@ -136,7 +144,8 @@ extension Automation {
             try faults.check()
             try await owners.requireUse(of: target, by: rule.owner)
             rule.integrationID = target.id
-        case (nil, nil), (.some, .some): throw .invalid("task", "give exactly one of task and action, or a message")
+        case (nil, nil), (.some, .some):
+            throw .invalid("task", "give exactly one of task and action, or a message or a conversation")
         }
         return rule
     }
@@ -195,7 +204,8 @@ extension Automation {
                 error = failure.description
             }
             let task = rule.definition["task"].map { TaskTemplate(template: $0).rendered(with: item.context) }
-            let message = rule.definition["message"].map { Template.render($0, with: item.context) }
+            let template = rule.definition["message"] ?? rule.definition["conversation"]
+            let message = template.map { Template.render($0, with: item.context) }
             let parameters = message ?? (try? request(of: rule, item, trigger, in: state).parameters)
             results.append(["task": task ?? .null, "parameters": parameters ?? .null, "error": JSONValue(error)])
         }
@@ -228,9 +238,12 @@ extension Automation {
         }
         let (task, findings) = try await intake.task(id)
         let automation = state.task(task.key)?.spec.automation ?? TaskAutomation()
+        let request = state.task(task.key)?.record.openApprovals.first?.requestID
         let type = task.status == .waitingApproval ? "task.approval_required" : "task.\(task.status.name)"
-        return try await TaskEvents.context(of: task, findings, at: nil, automation, url: url(ofTask: id))
-            .appending(["event_type": .string(type)])
+        return try await TaskEvents.context(
+            of: task, findings, at: nil, automation, url: url(ofTask: id), request: request
+        )
+        .appending(["event_type": .string(type)])
     }
 
     /// The recent events of an integration or of `tasks`, the newest first.

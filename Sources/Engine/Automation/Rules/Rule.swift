@@ -16,6 +16,10 @@ package struct Rule: Named {
             "message", .object,
             "Templates of `topic`, `value`, and `task_id` or `concurrency_key`. A `task` is then submitted only if no task has that address."
         ),
+        Field(
+            "conversation", .object,
+            "`agent`, and templates of `key` and `value`: a message to a conversation. Alternative to `task` and `action`."
+        ),
         Field("dedupe_key", .text, "A template. The rule fires once for each value."),
         Field("max_per_minute", .integer(1...60_000), "Beyond this rate, events wait.", default: 600),
     ]

@@ -38,7 +38,8 @@ package enum TaskEvents {
         "id": "task_01example", "title": "Scan", "type": "security_scan", "status": "completed",
         "summary": "1 finding.", "target": "git+https://example.com/org/repo.git#main", "created_by": "operator",
         "team": "",
-        "quality_score": 0.9, "error": "", "step": "", "url": "https://amas.example.com/ui/tasks/task_01example",
+        "quality_score": 0.9, "error": "", "step": "", "request": "",
+        "url": "https://amas.example.com/ui/tasks/task_01example",
         "rule": "", "schedule": "", "findings": [exampleFinding], "finding_count": 1, "max_severity": "high",
         "partial": false, "report": "# Scan\n\n1 finding.",
     ]
@@ -69,8 +70,10 @@ package enum TaskEvents {
 
     /// The values `task` and `origin`.
     /// - Parameter event: nil for the task as it is now.
+    /// - Parameter request: the ID of the approval request.
     static func context(
-        of task: StoredTask, _ list: TaskFindings, at event: EventRecord?, _ automation: TaskAutomation, url: String
+        of task: StoredTask, _ list: TaskFindings, at event: EventRecord?, _ automation: TaskAutomation, url: String,
+        request: String?
     ) async throws(AutomationError) -> JSONValue {
         var (findings, count, secrets) = ([Finding](), 0, Set<String>())
         do {
@@ -112,6 +115,7 @@ package enum TaskEvents {
         return [
             "task": fields.mappingStrings(Automation.redacted).appending([
                 "team": .string(task.team), "findings": .array(findings.map(json)),
+                "request": .string(request ?? ""),
             ]),
             "origin": source["origin"] ?? [:],
         ]

@@ -105,7 +105,7 @@ enum Template {
         return bytes
     }
 
-    private static func paths(in template: JSONValue) -> [String] {
+    static func paths(in template: JSONValue) -> [String] {
         guard let text = template.stringValue else {
             return (template.arrayValue ?? template.members.map(\.value)).flatMap { paths(in: $0) }
         }

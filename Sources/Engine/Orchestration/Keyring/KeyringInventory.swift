@@ -35,9 +35,12 @@ struct KeyringInventory {
         do throws(KeyringError) {
             try await countFiles(of: checkpoints)
             try await countResumeData()
+            let sealed = try await stores.withConversations { try await $0.sealedRows(in: $1) }
+            for (keyID, count) in sealed ?? [] { report.count(.conversations, sealedWith: keyID, values: count) }
         } catch {
             guard case .store(let reason) = error else { throw error }
-            report.markUnchecked("large checkpoints and resume data were not counted, because of \(reason)")
+            report.markUnchecked(
+                "conversations, large checkpoints and resume data were not counted, because of \(reason)")
         }
     }
 

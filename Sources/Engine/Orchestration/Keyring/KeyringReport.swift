@@ -38,8 +38,8 @@ public struct KeyringReport: Sendable {
         }
     }
 
-    mutating func count(_ kind: SealedKind, sealedWith keyID: String) {
-        counts[keyID, default: [:]][kind, default: 0] += 1
+    mutating func count(_ kind: SealedKind, sealedWith keyID: String, values: Int = 1) {
+        counts[keyID, default: [:]][kind, default: 0] += values
     }
 
     mutating func markUnchecked(_ reason: String) { unchecked.append(reason) }

@@ -2,7 +2,7 @@
 public struct ResealCursor: Sendable, Equatable, CustomStringConvertible {
     /// In the order in which they run, which is the order of `KeyringInventory`.
     enum Phase: String, CaseIterable, Sendable {
-        case secrets, state, database
+        case secrets, state, database, conversations
     }
 
     public static let start = ResealCursor(phase: .secrets, name: "")

@@ -33,6 +33,7 @@ struct Resealer {
                 case .secrets: try await resealSecrets(from: first)
                 case .state: try await resealTasksInState(from: first)
                 case .database: try await resealTasksInDatabase(from: first)
+                case .conversations: try await resealConversations(after: first)
                 }
             if let unfinished {
                 result.next = ResealCursor(phase: phase, name: unfinished)
@@ -93,6 +94,23 @@ struct Resealer {
             nextID = page.nextID
         }
         return nil
+    }
+
+    private mutating func resealConversations(after first: String) async throws(KeyringError) -> String? {
+        var cursor = first
+        while !mustStop {
+            let page = try await stores.withConversations { [keyID = result.keyID] store, state in
+                try await store.reseal(after: cursor, exceptKey: keyID, in: state)
+            }
+            guard let page, let next = page.next else { return nil }
+            result.resealed[.conversations, default: 0] += page.count
+            for (digest, cause) in page.failures {
+                recordFailure(.conversations, digest.description, cause.description)
+            }
+            hasProgressed = true
+            cursor = next
+        }
+        return cursor
     }
 
     // MARK: Values

@@ -12,6 +12,8 @@ public enum SealedKind: String, CaseIterable, Sendable {
     case checkpoints
     /// The steps and checkpoints of one failed task, in PostgreSQL.
     case resumeData = "resume_data"
+    /// The head, the state, one turn or one history item of a conversation, in PostgreSQL.
+    case conversations
 
     /// Integrations and MCP servers store their credentials as secrets without an owner.
     init(secret record: SecretRecord, named name: String) {

@@ -2,6 +2,7 @@ import ClusterState
 import RaftServer
 import Secrets
 import Storage
+import SwiftProtobuf
 
 /// The places that hold sealed values: the state, the file store and PostgreSQL.
 struct SealedStores: Sendable {
@@ -28,6 +29,19 @@ struct SealedStores: Sendable {
         let state = cluster.state
         guard let journal, state.keepsJournal, let identity = ClusterIdentity(state) else { return nil }
         return (journal, identity)
+    }
+
+    /// Nil if PostgreSQL has never had a conversation of this cluster.
+    func withConversations<Value>(
+        _ body: (ConversationStore, ClusterState) async throws -> Value
+    ) async throws(KeyringError) -> Value? {
+        let state = cluster.state
+        guard let journal, state.conversationArchive.epoch != 0 || state.awaitsConversationArchive else { return nil }
+        do {
+            return try await body(ConversationStore(beside: journal, vault: vault), state)
+        } catch {
+            throw (error as? StorageError).map { KeyringError($0) } ?? .store("the conversations: \(error)")
+        }
     }
 
     /// The files of these checkpoints. Fails if they might be on another node's disk.

@@ -78,9 +78,23 @@ extension LeasedStep {
     private func save(_ command: CheckpointSaved, counting stored: Counter) async throws(WorkerError) -> Bool {
         var command = command
         command.holder = token.holder
-        guard try await propose(.checkpointSaved(command)) == .done(count: 1) else { return false }
+        let outcome = try await propose(.checkpointSaved(command), act: auditEvent(of: command))
+        guard outcome == .done(count: 1) else { return false }
         stored.increment()
         return true
+    }
+
+    /// Nil unless the checkpoint cancels a child. A repeated request finds its name filled, and cancels nothing.
+    private func auditEvent(of command: CheckpointSaved) -> Act? {
+        guard !command.cancelledChild.isEmpty,
+            (checkpoint(named: command.name)?.details.contentCode ?? .pending) == .pending
+        else { return nil }
+        var act = Act()
+        act.actor = job.task.grant.user
+        act.action = "task.cancel"
+        act.resource = "task/\(command.cancelledChild)"
+        act.details = "by task/\(key.id)"
+        return act
     }
 }
 

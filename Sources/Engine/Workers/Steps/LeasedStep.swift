@@ -45,10 +45,10 @@ package struct LeasedStep: Sendable {
         }
     }
 
-    /// Commits a command without an audit event, because every step has several.
+    /// Commits a command. By default it has no audit event, because every step has several.
     @discardableResult
-    package func propose(_ body: Command.OneOf_Body) async throws(WorkerError) -> Outcome {
-        let outcome = try await cluster.commit(body, tenant: key.tenant)
+    package func propose(_ body: Command.OneOf_Body, act: Act? = nil) async throws(WorkerError) -> Outcome {
+        let outcome = try await cluster.commit(body, tenant: key.tenant, act: act)
         if case .rejected(let rejection) = outcome { throw error(for: rejection, of: body) }
         return outcome
     }
@@ -92,9 +92,9 @@ extension LeaseToken {
 }
 
 extension ClusterService {
-    func commit(_ body: Command.OneOf_Body, tenant: String) async throws(WorkerError) -> Outcome {
+    func commit(_ body: Command.OneOf_Body, tenant: String, act: Act? = nil) async throws(WorkerError) -> Outcome {
         do throws(RequestError) {
-            return try await propose(body, tenant: tenant, act: nil)
+            return try await propose(body, tenant: tenant, act: act)
         } catch {
             throw .write(error)
         }

@@ -75,7 +75,7 @@ class Attempt:
         # What must be stored before the completion is sent.
         self.before_completion: Callable[[], object] | None = None
         # Encloses each call of a checkpoint's function. A turn checks its state with it.
-        self.around_function: Callable[[Call], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
+        self.around_function: Callable[[Call, object], contextlib.AbstractContextManager[object]] = _unwatched
         self.is_reported: bool = False
         self.is_closed: bool = False
         self.settle_seconds: float = settle_seconds
@@ -217,7 +217,7 @@ class Attempt:
             self.prefixes = PrefixCache()
             self.top.checkpoints = None
             self.context = None
-            self.around_function = contextlib.nullcontext
+            self.around_function = _unwatched
             if self._timer:
                 self._timer.cancel()
             for call in self.running if cancels_checkpoints else ():
@@ -230,3 +230,7 @@ def attempt_of(branch: Branch) -> Attempt:
     attempt = branch.level.attempt
     assert isinstance(attempt, Attempt)
     return attempt
+
+
+def _unwatched(call: Call, function: object) -> contextlib.AbstractContextManager[object]:
+    return contextlib.nullcontext()

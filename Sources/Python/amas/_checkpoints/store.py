@@ -31,6 +31,13 @@ class NewChild:
 
 
 @dataclass(frozen=True)
+class NewTurn:
+    """Like `NewChild`, for a message to the conversation that the task descends from."""
+
+    message: dict[str, Any]
+
+
+@dataclass(frozen=True)
 class CancelledChild:
     """As the value of a checkpoint, it makes the cluster cancel the task and store null in one commit."""
 
@@ -75,7 +82,10 @@ class Store:
     def save_value(self, call: Call, value: object) -> object:
         """Returns the value as a replay will return it."""
         if isinstance(value, NewChild):
-            return self._spawn(call, value)
+            subject = f"the child of type {value.task['task_type']!r}"
+            return self._spawn(call, "spawn", {"task": value.task, "detached": value.is_detached}, subject)
+        if isinstance(value, NewTurn):
+            return self._spawn(call, "send", {"message": value.message}, "the message to the conversation")
         if isinstance(value, CancelledChild):
             self._write(call, {"cancel_child": value.task_id}, encode(None))
             return None
@@ -169,16 +179,15 @@ class Store:
             self._attempt.history.attachments[name] = Entry(name, None, 0, {"value": value})
         return name
 
-    def _spawn(self, call: Call, child: NewChild) -> object:
+    def _spawn(self, call: Call, route: str, content: dict[str, object], subject: str) -> object:
         fields: dict[str, object] = {
             "name": call.name,
             "call": call.identity.to_text(),
             "started": call.started_seconds,
         }
-        fields |= {"task": child.task, "detached": child.is_detached}
         self._attempt.stream.commit_before(call)
         try:
-            value = self._attempt.lease.post("spawn", fields, f"the child of type {child.task['task_type']!r}")["value"]
+            value = self._attempt.lease.post(route, fields | content, subject)["value"]
         except NonRetryableError:
             # The cause may be a cancellation that no heartbeat has reported yet. This response reports it.
             self.write_reservation(call)

@@ -10,6 +10,7 @@ from .._checkpoints.attempt import Attempt
 from .._replay.tree import Call
 from ..errors import NonRetryableError
 from . import values
+from .references import NestedValues, reaches
 
 SUBJECT: str = "ctx.state"
 
@@ -59,7 +60,8 @@ class State(dict[str, Any]):
 class StateGuard:
     """Finds a change to a nested value by comparing the state before and after a checkpoint's function.
 
-    Other branches may rightly change the state meanwhile. A function that runs beside any therefore reads a copy.
+    Other branches may rightly change the state meanwhile. A function that runs beside any therefore reads a copy,
+    and of the original only the objects to which it has a reference must stay as they are.
     """
 
     def __init__(self, attempt: Attempt, content: dict[str, Any]) -> None:
@@ -79,9 +81,12 @@ class StateGuard:
             return self._views[call][0]
 
     @contextlib.contextmanager
-    def watching(self, call: Call) -> Iterator[None]:
+    def watching(self, call: Call, function: object) -> Iterator[None]:
         fork = call.branch.last_fork
-        if call.branch is self._attempt.top.root and not (fork and fork.is_running):
+        is_alone = call.branch is self._attempt.top.root and not (fork and fork.is_running)
+        # The package's own calls run no code of the agent.
+        nested = NestedValues(self.state.values() if call.has_key and not is_alone else ())
+        if is_alone:
             self._views[call] = self.state, _snapshot(self.state)
         try:
             yield
@@ -90,6 +95,9 @@ class StateGuard:
             if view is not None and _snapshot(view) != before:
                 # The change has happened, so the agent must not catch this and go on.
                 self._attempt.suspend(_read_only(SUBJECT, call))
+            if reaches(function, nested.changed(), self._attempt.package):
+                advice = "If another branch has made the change, give the function a copy of the value."
+                self._attempt.suspend(NonRetryableError(f"{_read_only(SUBJECT, call)} {advice}"))
 
 
 def _snapshot(state: State) -> bytes | None:

@@ -25,8 +25,6 @@ class Names:
 
     def __init__(self, separator: str) -> None:
         self.entries: dict[str, Entry] = {}
-        # The sequence of the newest wait that has given this attempt a message; infinite for a new one.
-        self.last_receipt: float = 0
         self._separator: str = separator
         self._by_prefix: defaultdict[str, dict[str, Entry]] = defaultdict(dict)
         self._used: set[str] = set()

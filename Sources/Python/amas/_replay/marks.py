@@ -12,7 +12,7 @@ from .tree import digest
 # The path of a part of a framework's run is a digest without a number.
 _PART_PATH: re.Pattern[str] = re.compile(r"\.[0-9a-f]{10}")
 _MESSAGE_WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select)\)")
-_WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select|delay|join)\)")
+_WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select|delay|join|decision)\)")
 RUN_TRACK: str = "run "
 
 

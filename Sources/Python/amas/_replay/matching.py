@@ -16,7 +16,7 @@ from collections.abc import Hashable, Iterable
 from typing import cast
 
 from .._digests.arguments import argument_digests
-from .._digests.details import ContentReader, DetailIndex, Details
+from .._digests.details import IGNORED, ContentReader, DetailIndex, Details
 from .._digests.fingerprint import MUTATED
 from .._digests.subjects import are_compatible
 from .entry import Entry
@@ -51,9 +51,13 @@ class Matcher:
         self._details: defaultdict[str, DetailIndex] = defaultdict(DetailIndex)
         self._content: ContentReader = ContentReader()
         self._new_names: deque[str] = deque()
+        # What was discarded with a dropped message, by name and path, the oldest first.
+        self._after_drop: defaultdict[tuple[str, str], deque[Entry]] = defaultdict(deque)
         for entry in sorted(names.identified(level.prefix), key=lambda entry: (entry.is_pending, -entry.sequence)):
             stored = _identity(entry)
             self._by_base[stored.base].append(entry)
+            if _follows_dropped_message(entry):
+                self._after_drop[stored.base, stored.path].appendleft(entry)
             if stored.ticket:
                 self._details[stored.base].add(stored.details, stored.digests.plain, attempt=stored.ticket[0])
             self._free[stored.base].setdefault(stored.path, set()).add(entry)
@@ -287,9 +291,20 @@ class Matcher:
 
     def _was_for_other_message(self, entry: Entry, call: Call) -> bool:
         """The call for the next message must not get the idempotency key of a dropped one."""
-        if not entry.content.get("discarded") or entry.sequence > self._names.last_receipt or self._is_only(entry):
+        if not _follows_dropped_message(entry):
             return False
-        return not self._may_be_same(_identity(entry), call.identity)
+        stored = _identity(entry)
+        # A single call does not show which of its variables identify it, so all of them count.
+        if self._is_only(entry) and not _has_equal_details(entry, call):
+            return True
+        return not self._may_be_same(stored, call.identity)
+
+    def _redelivered(self, call: Call) -> Entry | None:
+        """The calls for the messages after a dropped one have moved forward, and keep their idempotency keys."""
+        for entry in self._after_drop.get((call.identity.base, call.branch.path), ()):
+            if not entry.taken_by and _has_equal_details(entry, call) and not self._was_for_other_message(entry, call):
+                return entry
+        return None
 
     def _was_removed(self, entry: Entry, call: Call) -> bool:
         """Whether it is another version's, whose code has a call that this one lacks."""
@@ -323,6 +338,9 @@ class Matcher:
         return has_same_details and are_compatible(stored.subjects, current.subjects)
 
     def _allocate(self, call: Call) -> bool:
+        moved = self._redelivered(call)
+        if moved and not self._was_removed(moved, call):
+            return self._take(call, moved)
         call.name = self._names.allocate(call.identity.prefix + call.identity.base)
         call.entry = self._names.entries.get(call.name)
         return True
@@ -334,6 +352,15 @@ def _identity(entry: Entry) -> Identity:
 
 def _is_same_code(entry: Entry, call: Call) -> bool:
     return _identity(entry).notes.code == call.identity.notes.code
+
+
+def _follows_dropped_message(entry: Entry) -> bool:
+    return bool(entry.content.get("follows_dropped_message"))
+
+
+def _has_equal_details(entry: Entry, call: Call) -> bool:
+    pairs = zip(_identity(entry).details, call.identity.details, strict=False)
+    return all(IGNORED in pair or pair[0] == pair[1] for pair in pairs)
 
 
 def _has_returned(entry: Entry) -> bool:

@@ -41,13 +41,14 @@ def conditions_of(topics: Iterable[str], children: Iterable[str], when: When | N
 
 
 def approval_conditions(
-    name: str, subject: str | None, details: Mapping[str, object], timeout: When | None
+    name: str, subject: str | None, details: Mapping[str, object], timeout: When | None, is_public: bool
 ) -> dict[str, Any]:
     if not name or name != clean(name, NAME_BYTES):
         raise invalid_name(name)
     stored = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
     conditions = {} if timeout is None else conditions_of((), (), timeout)
-    return conditions | {"approval": {"name": name, "subject": subject or name, "details": stored}}
+    audience = {"public": True} if is_public else {}
+    return conditions | {"approval": {"name": name, "subject": subject or name, "details": stored, **audience}}
 
 
 def name_of(verb: str, conditions: dict[str, Any]) -> str:

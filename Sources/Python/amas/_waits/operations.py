@@ -3,14 +3,15 @@
 Each is a generator that yields its calls and gets their values, so that the sync and the async form share it.
 """
 
+import contextlib
 import json
-from collections.abc import Callable, Coroutine, Generator, Iterable, Mapping
+from collections.abc import Callable, Coroutine, Generator, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.steps import Steps
-from .._checkpoints.store import CancelledChild, NewChild
+from .._checkpoints.store import CancelledChild, NewChild, NewTurn
 from .._operations import Selected
 from .._replay.current import is_on_event_loop
 from .._replay.tree import Call
@@ -48,7 +49,7 @@ class _ReadChildren:
     ids: list[str]
 
 
-Request = _WaitFor | _ReadChildren | NewChild | CancelledChild
+Request = _WaitFor | _ReadChildren | NewChild | NewTurn | CancelledChild
 Operation = Generator[Request, Any, Value]
 
 
@@ -80,10 +81,11 @@ def approval(
     subject: str | None,
     details: Mapping[str, object] | None,
     timeout: When | None,
+    is_public: bool,
     granted: Callable[[str, str], Value],
 ) -> Operation[Value]:
     """`granted` creates the result from the user and the reason."""
-    outcome = yield _WaitFor("approval", approval_conditions(name, subject, details or {}, timeout))
+    outcome = yield _WaitFor("approval", approval_conditions(name, subject, details or {}, timeout, is_public))
     if outcome["kind"] == "timeout":
         raise Rejected(name, None, "", timed_out=True)
     if not outcome["approved"]:
@@ -94,15 +96,29 @@ def approval(
 def spawn(
     task_type: str, parameters: Mapping[str, object] | None, detached: bool, fields: Mapping[str, object]
 ) -> Operation[str]:
-    try:
-        task = to_plain_json(
-            {"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields}
-        )
-        task = json.loads(json.dumps(task, allow_nan=False))
-    except (TypeError, ValueError, RecursionError) as error:
-        raise NonRetryableError(f"the child of type {task_type!r} cannot be stored as JSON: {error}") from None
+    with _converting(f"the child of type {task_type!r}"):
+        task = _as_json({"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields})
     value = yield NewChild(task, detached)
     return str(value["task_id"])
+
+
+def send_to_conversation(value: object, fields: Mapping[str, object]) -> Operation[str]:
+    with _converting("the message to the conversation"):
+        message = _as_json({**fields, "value": value})
+    turn = yield NewTurn(message)
+    return str(turn["task_id"])
+
+
+@contextlib.contextmanager
+def _converting(subject: str) -> Iterator[None]:
+    try:
+        yield
+    except (TypeError, ValueError, RecursionError) as error:
+        raise NonRetryableError(f"{subject} cannot be stored as JSON: {error}") from None
+
+
+def _as_json(value: object) -> Any:
+    return json.loads(json.dumps(to_plain_json(value), allow_nan=False))
 
 
 def cancel(child: str) -> Operation[None]:
@@ -202,6 +218,9 @@ class Operations:
             name = f"(results) {digest_of(request.ids)}"
         elif isinstance(request, CancelledChild):
             name = f"(cancel) {clean(request.task_id, LABEL_BYTES)}"
+        elif isinstance(request, NewTurn):
+            name = "(send)"
+            arguments = (digest_of([json.dumps(request.message, sort_keys=True)]),)
         else:
             name = f"(spawn) {clean(str(request.task['task_type']), LABEL_BYTES)}"
             arguments = digest_of([json.dumps(request.task, sort_keys=True)]), request.is_detached

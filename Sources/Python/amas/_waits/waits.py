@@ -107,11 +107,6 @@ class Waits:
         if outcome["kind"] == "cancelled":
             self._attempt.lease.is_cancelling = True
             unwrap((None, Cancelled()))
-        if outcome["kind"] == "message":
-            entry = finished_entry(wait.call)
-            names = self._attempt.history.checkpoints
-            with self._attempt.lease.lock:
-                names.last_receipt = max(names.last_receipt, entry.sequence if entry else math.inf)
         return outcome
 
     def _first_unread(self, wait: Wait) -> UnreadMessage | None:

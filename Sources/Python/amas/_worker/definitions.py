@@ -11,10 +11,13 @@ from .._transport.lease import CALL_SECONDS
 from .._values.encoding import encode
 from ..context import Context
 from ..errors import APIError, NonRetryableError
+from .tool_calls import PublicTools
 
 # A job has these. Without `child_task_types`, `ctx.spawn` fails by itself.
 JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds", "conversation")
 OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
+# The cluster does not get these, so they follow the version of the code.
+LOCAL_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
 LONGEST_GRACE_SECONDS: int = 3_600
 
 
@@ -29,10 +32,17 @@ def validate(definition: Mapping[str, object]) -> None:
     types = definition.get("child_task_types", [])
     if not isinstance(types, list | tuple) or not all(isinstance(name, str) for name in types):
         raise TypeError(f"child_task_types is {types!r}; it must be a list of task types")
+    for option in LOCAL_OPTIONS:
+        tools = definition.get(option, [])
+        if not isinstance(tools, list | tuple) or not all(isinstance(name, str) for name in tools):
+            raise TypeError(f"{option} is {tools!r}; it must be a list of tool names")
+        if tools and not definition.get("conversation"):
+            raise ValueError(f"{option} needs conversation=True")
 
 
 def create(transport: Transport, definition: Mapping[str, Any]) -> None:
     headers = {"Idempotency-Key": uuid.uuid4().hex}
+    definition = {name: value for name, value in definition.items() if name not in LOCAL_OPTIONS}
     # A cluster without conversations rejects the field.
     body = encode({name: value for name, value in definition.items() if name != "conversation" or value})
     try:
@@ -54,6 +64,23 @@ def guarded(function: Callable[[Context], object], definition: Mapping[str, Any]
     def agent(context: Context) -> object:
         if problem := _mismatch(definition, context._lease.job, JOB_OPTIONS):
             raise NonRetryableError(f"{problem}, and resume the task")
+        return function(context)
+
+    return with_public_tools(agent, definition)
+
+
+def with_public_tools(
+    function: Callable[[Context], object], definition: Mapping[str, Any]
+) -> Callable[[Context], object]:
+    if definition.keys().isdisjoint(LOCAL_OPTIONS):
+        return function
+    tools = PublicTools(
+        frozenset(definition.get("public_tools", ())), frozenset(definition.get("public_approvals", ()))
+    )
+
+    @functools.wraps(function)
+    def agent(context: Context) -> object:
+        context._public_tools = tools
         return function(context)
 
     return agent

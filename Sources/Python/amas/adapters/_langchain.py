@@ -16,6 +16,7 @@ from langgraph.types import Command
 from ..context import current
 from ._langchain_outputs import OUTPUT, ResponseRecorder, StoredModel, count_again, muted, usage_in
 from ._memory import describe_call
+from ._public import showing_tool
 from ._recordings import Recording
 from ._runs import Unit, digest, label, refuse
 from ._shared_state import unchanged
@@ -90,9 +91,12 @@ def context_unchanged(config: Any) -> contextlib.AbstractContextManager[None]:
 
 def run_tool(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
     def execute() -> object:
-        with _recording_tool() as outcome:
-            outcome["result"] = original(tool, tool_input, *args, **kwargs)
-        return outcome | _describe(tool, tool_input, outcome)
+        arguments = _declared_arguments(tool, tool_input)
+        with showing_tool(tool.name, arguments) as described:
+            with _recording_tool() as outcome:
+                outcome["result"] = original(tool, tool_input, *args, **kwargs)
+            described.update(_describe(tool, arguments, outcome))
+        return outcome | described
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
     return _tool_result(unit, unit.run())
@@ -100,9 +104,12 @@ def run_tool(original: Original, tool: Any, tool_input: object, *args: object, *
 
 async def run_tool_async(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
     async def execute() -> object:
-        with _recording_tool() as outcome:
-            outcome["result"] = await original(tool, tool_input, *args, **kwargs)
-        return outcome | _describe(tool, tool_input, outcome)
+        arguments = _declared_arguments(tool, tool_input)
+        with showing_tool(tool.name, arguments) as described:
+            with _recording_tool() as outcome:
+                outcome["result"] = await original(tool, tool_input, *args, **kwargs)
+            described.update(_describe(tool, arguments, outcome))
+        return outcome | described
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
     return _tool_result(unit, await unit.run_async())
@@ -121,13 +128,18 @@ def _recording_tool() -> Iterator[dict[str, Any]]:
         recording.items.clear()
 
 
+def _declared_arguments(tool: Any, arguments: object) -> object:
+    """Leaves out the injected ones, which are neither for the model nor for the public."""
+    if not current()._turn or not isinstance(arguments, dict):
+        return arguments
+    declared = tool.args
+    return {name: value for name, value in arguments.items() if name in declared}
+
+
 def _describe(tool: Any, arguments: object, outcome: dict[str, Any]) -> dict[str, object]:
-    """Leaves out what is not for the model: injected arguments, artifacts and updates of the state."""
+    """Leaves out what is not for the model: artifacts and updates of the state."""
     if not current()._turn:
         return {}
-    if isinstance(arguments, dict):
-        declared = tool.args
-        arguments = {name: value for name, value in arguments.items() if name in declared}
     result = outcome.get("result", outcome.get("command"))
     if isinstance(result, Command):
         messages = result.update.get("messages") if isinstance(result.update, dict) else None

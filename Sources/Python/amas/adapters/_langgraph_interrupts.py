@@ -60,9 +60,14 @@ def _request_approval(value: Any, schema: object) -> object:
 
 def _decide(action: dict[str, Any]) -> dict[str, str]:
     tool = action["name"]
+    is_public = tool in current()._public_tools.approved
     try:
         current().request_approval(
-            label(tool), f"Call {tool}", {"tool": tool, "arguments": action["args"]}, catch_rejection=True
+            label(tool),
+            f"Call {tool}",
+            {"tool": tool, "arguments": action["args"]},
+            catch_rejection=True,
+            public=is_public,
         )
     except Rejected as rejection:
         return {"type": "reject", "message": rejection_text(rejection)}

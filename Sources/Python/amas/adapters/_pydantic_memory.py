@@ -50,9 +50,12 @@ def describe_tool_call(tool: str, ctx: Any, stored: Any) -> dict[str, object]:
         is_wrapped = output.get("kind") == "tool-return" or stored.get("kind") == "tool_return_with_raw_content"
         # The metadata of a `ToolReturn` is not for the model.
         output = output.get("return_value") if is_wrapped else output
+    return describe_call(tool, arguments_of_call(ctx), output)
+
+
+def arguments_of_call(ctx: Any) -> object:
     parts = (part for message in reversed(ctx.messages) for part in message.parts if isinstance(part, ToolCallPart))
-    arguments = next((part.args for part in parts if part.tool_call_id == ctx.tool_call_id), None)
-    return describe_call(tool, arguments or {}, output)
+    return next((part.args for part in parts if part.tool_call_id == ctx.tool_call_id), None) or {}
 
 
 def _append(messages: list[Any]) -> None:

@@ -243,7 +243,15 @@ class Run:
         """Requests an approval. Returns the text for the model if it is rejected."""
         async with self.part_async(title) as name:
             try:
-                self.context.request_approval(name, f"Call {tool}", {"tool": tool, **details}, catch_rejection=True)
+                is_public = tool in self.context._public_tools.approved
+                request = name, f"Call {tool}", {"tool": tool, **details}
+                if self.context._turn:
+                    # The wait has a name of its own, so this records that the run has reached the part.
+                    await Unit(name, _own_name_async).run_async()
+                    await self.context.aapproval(*request, public=is_public)
+                else:
+                    # Stored tasks, and clients that decide without an ID, rely on one request at a time.
+                    self.context.request_approval(*request, catch_rejection=True, public=is_public)
             except Rejected as rejection:
                 return rejection_text(rejection)
         return None

@@ -32,6 +32,7 @@ with importing(PACKAGE):
     from ._memory import describe_call
     from ._openai_memory import ConversationSession
     from ._openai_sessions import DurableSession, watch_sessions
+    from ._public import showing_tool
     from ._recordings import Recording, items_before_failure_async, recordings_of
     from ._runs import Run, Unit, digest, label, refuse, wrap
     from ._shared_state import tool_step
@@ -257,9 +258,11 @@ async def _invoke_tool(
     original: Original, *, function_tool: Any, context: Any, arguments: str, **options: object
 ) -> Any:
     async def invoke() -> Any:
-        result = await original(function_tool=function_tool, context=context, arguments=arguments, **options)
-        # The model gets the text of an object, which may hide some of its fields.
-        call = describe_call(function_tool.name, arguments, str(result.output)) if current()._turn else {}
+        with showing_tool(function_tool.name, arguments) as call:
+            result = await original(function_tool=function_tool, context=context, arguments=arguments, **options)
+            if current()._turn:
+                # The model gets the text of an object, which may hide some of its fields.
+                call.update(describe_call(function_tool.name, arguments, str(result.output)))
         try:
             if _objects.TAG in json.dumps(_objects.dump(result.output)):
                 # The text of an object changes when its class gains a field, and may be the input of the next run.

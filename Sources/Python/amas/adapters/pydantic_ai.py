@@ -45,7 +45,8 @@ with importing(PACKAGE):
     from pydantic_ai.usage import RunUsage
 
     from ._memory import check_limit
-    from ._pydantic_memory import describe_tool_call, remembering
+    from ._public import showing_tool
+    from ._pydantic_memory import arguments_of_call, describe_tool_call, remembering
     from ._recordings import record
     from ._runs import Run, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
     from ._shared_state import tool_step
@@ -202,8 +203,10 @@ class _Backend(JournalCallableOperationBackend[Any]):
 
 async def _call_tool(run: Run, tool: str, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
     async def call() -> dict[str, object]:
-        result = await body()
-        return {"result": result, **describe_tool_call(tool, ctx, result)}
+        with showing_tool(tool, arguments_of_call(ctx)) as described:
+            result = await body()
+            described.update(describe_tool_call(tool, ctx, result))
+        return {"result": result, **described}
 
     title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
     return (await tool_step(run, tool, title, call, ctx.deps, ctx.usage, _add_usage))["result"]

@@ -46,6 +46,7 @@ class MemoryCluster:
             conversation = self.conversations.setdefault((agent, key), MemoryConversation(key))
             task = MemoryTask(agent, body, self.definitions[agent], status="held")
             task.turn = {"key": key, "turn": len(conversation.turns) + 1}
+            task.turn["public"] = bool(task.fields.get("public")) or sender.startswith("token:")
             conversation.turns[task] = turn
             task.start_deadline(self.now)
             self.conversation_of[task] = conversation

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
+from .._worker.definitions import with_public_tools
 from ..client import IfBusy, Task, TaskFailed, check_conversation_key
 from ..context import Context
 from ..errors import APIError
@@ -98,7 +99,7 @@ class Environment:
     def add(self, function: Callable[[Context], object], agent_id: str | None = None, /, **definition: object) -> None:
         """Registers or replaces an agent, also a built-in one that children use. `definition` as in `Worker.agent`."""
         agent_id = agent_id or function.__name__
-        self._worker._agents[agent_id] = function
+        self._worker._agents[agent_id] = with_public_tools(function, definition)
         self._cluster.definitions[agent_id] = definition
 
     @property
@@ -245,7 +246,9 @@ class Conversation:
 
     def delete(self) -> None:
         with self._cluster.changed:
-            for task in reversed(self._stored().turns):
+            tasks = list(reversed(self._stored().turns))
+            for task in tasks:
+                tasks.extend(child for child in task.children.values() if not child.turn)
                 if not task.finished_sequence:
                     self._cluster.finish(task, "cancelled", "the conversation was deleted")
             self._cluster.conversations.pop((self.agent, self.key), None)

@@ -24,7 +24,7 @@ def drop(task: MemoryTask, positions: Iterable[int]) -> None:
     for name, entry in task.checkpoints.items():
         if entry["sequence"] >= start:
             kept = {field: entry[field] for field in ("name", "call", "sequence")}
-            task.checkpoints[name] = kept | {"pending": True, "discarded": True}
+            task.checkpoints[name] = kept | {"pending": True, "discarded": True, "follows_dropped_message": True}
     task.approvals = {name: each for name, each in task.approvals.items() if each["sequence"] < start}
     task.rejections = {name: each for name, each in task.rejections.items() if each["sequence"] < start}
 

@@ -16,6 +16,7 @@ PAGE_ENTRIES: int = 500
 CLAIM_SECONDS: float = 0.3
 POLL_SECONDS: float = 1
 DEFAULT_ATTEMPTS: int = 3
+MOST_ANCESTORS: int = 16
 # Nothing listens on the discard port, so a model call fails at once.
 NO_MODELS_URL: str = "http://127.0.0.1:9"
 DRY_REFUSAL: bytes = b'{"error": {"code": "dry_replay", "message": "a dry replay makes no new model call"}}'
@@ -32,6 +33,7 @@ class MemoryTransport(Transport):
             "/work/checkpoints": self._checkpoints,
             "/work/wait": self._wait,
             "/work/spawn": self._spawn,
+            "/work/send": self._send,
             "/work/children": self._children,
             "/work/complete": self.complete,
             "/work/log": self._log,
@@ -211,7 +213,23 @@ class MemoryTransport(Transport):
             raise _refusal(f"the agent {agent} takes only the messages of conversations")
         if task.is_cancelling and not request["detached"]:
             raise _refusal("a cancelled task can start only detached children")
-        child = self.cluster.submit(agent, **request["task"])
+        _check_depth(task)
+        return self._adopt(task, self.cluster.submit(agent, **request["task"]), request)
+
+    def _send(self, task: MemoryTask, request: Json) -> Json:
+        root = _lineage(task)[-1]
+        if task.turn or not root.turn:
+            raise _refusal("only a child of a turn, or its descendant, can send to the conversation")
+        conversation = self.cluster.conversation_of[root]
+        if self.cluster.conversations.get((root.agent, conversation.key)) is not conversation:
+            raise _refusal("the conversation was deleted")
+        _check_depth(task)
+        fields = dict(request["message"])
+        value = fields.pop("value")
+        turn = self.cluster.add_turn(root.agent, conversation.key, f"task:{task.id}", value, fields)
+        return self._adopt(task, turn, request | {"detached": True})
+
+    def _adopt(self, task: MemoryTask, child: MemoryTask, request: Json) -> Json:
         child.parent = task
         child.is_detached = request["detached"]
         task.children[child.id] = child
@@ -233,6 +251,15 @@ class MemoryTransport(Transport):
             self.cluster.move(task, "queued")
         else:
             self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"])
+
+
+def _lineage(task: MemoryTask) -> list[MemoryTask]:
+    return [task, *(_lineage(task.parent) if task.parent else ())]
+
+
+def _check_depth(parent: MemoryTask) -> None:
+    if len(_lineage(parent)) > MOST_ANCESTORS:
+        raise _refusal(f"a task can have {MOST_ANCESTORS} ancestors")
 
 
 def _check_continuity(writes: list[Json]) -> None:

@@ -22,6 +22,7 @@ extension Act {
         address = origin.address
         requestID = origin.requestID
         if case .apiKey(let id)? = principal?.credential { details = "with the key \(id)" }
+        if let id = principal?.conversationToken { details = "with \(ConversationTokenRecord.sender(id))" }
     }
 }
 
@@ -45,7 +46,14 @@ extension Command.OneOf_Body {
         case .taskDeleted(let command): "task/\(command.taskID)"
         case .stepDecided(let command): "task/\(command.taskID)/\(command.stepID)"
         case .deadLetterPurged(let command): "task/\(command.taskID)"
-        case .conversationDeleted(let command): "conversation/\(command.incarnation)"
+        case .conversationDeleted(let command): "conversation/\(command.name.digest)"
+        case .conversationLossAccepted(let command):
+            command.hasName ? "conversation/\(command.name.digest)" : "conversations"
+        case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,
+            .tasksErased:
+            ""
+        case .conversationTokenCreated(let command): "agent/\(command.spec.name.agent)"
+        case .conversationTokensEnded(let command): "agent/\(command.name.agent)"
         case .agentDefined(let command): "agent/\(command.agentID)"
         case .agentRemoved(let command): "agent/\(command.agentID)"
         case .breakerOpened(let command): "provider/\(command.providerID)"

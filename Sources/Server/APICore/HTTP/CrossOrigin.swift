@@ -1,13 +1,20 @@
+import Access
 import HTTPTypes
 
 /// Which web pages of other origins may call (CORS), and what OPTIONS answers. Nobody by default.
+///
+/// A page of any origin may use a conversation token, because a browser never sends one by itself.
 package struct CrossOrigin: Sendable {
     /// Exact origins, such as `https://ops.example.org`.
     package let allowed: [String]
     private let requestHeaders: String
     private let responseHeaders: String
 
-    private static let commonRequestHeaders = ["Authorization", "Content-Type", "X-Request-Id", "traceparent", "tracestate"]
+    private static let commonRequestHeaders = [
+        "Authorization", "Content-Type", "X-Request-Id", "traceparent", "tracestate",
+    ]
+    private static let tokenRequestHeaders =
+        "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, Prefer, User-Agent, X-Request-Id, traceparent, tracestate"
     private static let commonResponseHeaders = [
         "Allow", "Deprecation", "ETag", "Idempotency-Replayed", "Link", "Location", "Preference-Applied", "RateLimit",
         "RateLimit-Policy", "Retry-After", "Sunset", "WWW-Authenticate", "X-Amas-Cache", "X-Amas-Index", "X-Request-Id",
@@ -22,7 +29,7 @@ package struct CrossOrigin: Sendable {
     }
 
     /// OPTIONS, or a method that the path does not have.
-    func otherMethod(_ call: Call, allowed methods: [HTTPRequest.Method]) throws(Problem) -> Answer {
+    func otherMethod(_ call: Call, allowed methods: [HTTPRequest.Method], takesTokens: Bool) throws(Problem) -> Answer {
         let list = methods.map(\.rawValue).joined(separator: ", ")
         guard call.head.method == .options else {
             var problem = Problem(.methodNotAllowed, "allowed methods: \(list)")
@@ -33,13 +40,21 @@ package struct CrossOrigin: Sendable {
         answer.headers[.allow] = list
         if isAllowed(call.header(.origin)) {
             answer.headers[.accessControlAllowMethods] = list
-            answer.headers[.accessControlAllowHeaders] = requestHeaders
+            answer.headers[.accessControlAllowHeaders] = takesTokens ? "\(requestHeaders), User-Agent" : requestHeaders
+            answer.headers[.accessControlMaxAge] = "600"
+        } else if takesTokens {
+            answer.headers[.accessControlAllowOrigin] = "*"
+            answer.headers[.accessControlAllowHeaders] = Self.tokenRequestHeaders
             answer.headers[.accessControlMaxAge] = "600"
         }
         return answer
     }
 
     package func allow(_ call: Call, _ answer: inout Answer) {
+        if call.header(.origin) != nil, ConversationToken(authorization: call.header(.authorization)) != nil {
+            answer.headers[.accessControlAllowOrigin] = "*"
+            answer.headers[.accessControlExposeHeaders] = responseHeaders
+        }
         guard !allowed.isEmpty else { return }
         answer.headers[.vary] = answer.headers[.vary].map { "\($0), Origin" } ?? "Origin"
         guard let origin = call.header(.origin), isAllowed(origin) else { return }

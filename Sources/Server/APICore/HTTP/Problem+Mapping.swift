@@ -148,7 +148,13 @@ extension Problem {
         case .unknownAgent: self.init(.notFound, "custom agent not found")
         case .tooManyAgents(let limit):
             self.init(.wrongState, "the limit of \(limit) custom agents is reached; delete one first")
+        case .conversation(.stateLost): self.init(.stateLost, ConversationRefusal.stateLost.explanation)
+        case .conversation(.notLoaded): self.init(.storeUnavailable, ConversationRefusal.notLoaded.explanation)
         case .noDeadLetter: self.init(.notFound, "dead letter not found for this task")
+        case .conversation(.tokenEnded): self.init(AccessRefusal.expired)
+        case .conversation(.tokenSpent): self.init(.insufficientQuota, ConversationRefusal.tokenSpent.explanation)
+        case .conversation(let refusal) where refusal == .tokenTooFast || refusal == .tokenQueueFull:
+            self.init(.rateLimited, refusal.explanation)
         case .conversation(let refusal): self.init(refusal == .unknown ? .notFound : .wrongState, refusal.explanation)
         case .unknownUser: self.init(.notFound, "user not found")
         case .unknownCredential: self.init(.notFound, "credential not found")

@@ -17,6 +17,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case taskBusy = "task_busy"
     case membersRefused = "members_refused"
     case valueLost = "value_lost"
+    case stateLost = "state_lost"
     case preconditionFailed = "precondition_failed"
     case tooLarge = "too_large"
     case headersTooLarge = "headers_too_large"
@@ -50,7 +51,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .notFound, .modelNotFound: 404
         case .methodNotAllowed: 405
         case .requestTimeout: 408
-        case .wrongState, .archived, .staleLease, .membersRefused, .dryReplay, .diverged, .taskBusy: 409
+        case .wrongState, .archived, .staleLease, .membersRefused, .dryReplay, .diverged, .taskBusy, .stateLost: 409
         case .valueLost: 410
         case .preconditionFailed: 412
         case .tooLarge: 413
@@ -86,6 +87,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .diverged: "The version does not follow the stored path of the task"
         case .taskBusy: "The task is busy"
         case .valueLost: "The file store has lost the value"
+        case .stateLost: "The state of the conversation may be outdated"
         case .membersRefused: "The membership change was rejected"
         case .preconditionFailed: "The resource has changed since it was read"
         case .tooLarge: "The request is too large"
@@ -119,7 +121,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .noQuorum, .notReady, .outcomeUnknown, .readTimeout, .policyUnavailable: true
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease, .valueLost, .dryReplay, .diverged, .taskBusy,
+            .headersTooLarge, .staleLease, .valueLost, .stateLost, .dryReplay, .diverged, .taskBusy,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .overloaded, .storeUnavailable, .modelNotFound, .contextLengthExceeded,
             .contentPolicyViolation, .insufficientQuota, .rateLimited, .noProviderAvailable, .providersFailed:
@@ -135,7 +137,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .storeUnavailable, .noProviderAvailable: 5
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease, .valueLost, .dryReplay, .diverged, .taskBusy,
+            .headersTooLarge, .staleLease, .valueLost, .stateLost, .dryReplay, .diverged, .taskBusy,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .modelNotFound, .contextLengthExceeded, .contentPolicyViolation, .insufficientQuota,
             .rateLimited:

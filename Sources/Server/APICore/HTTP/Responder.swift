@@ -100,10 +100,11 @@ struct Responder: RequestHandler {
     }
 
     private func admit(_ call: inout Call, busy: Int) async throws(Problem) -> Admission {
-        let route: Route
+        var route: Route
         switch table.match(call.head.method, call.path[...]) {
         case .nothing: throw Problem(.notFound, "path not found")
-        case .otherMethods(let methods): return .answered(try origins.otherMethod(call, allowed: methods))
+        case .otherMethods(let methods):
+            return .answered(try origins.otherMethod(call, allowed: methods, takesTokens: takesTokens(preflight: call)))
         case .route(let found, let parameters): (route, call.parameters) = (found, parameters)
         }
         call.bind(to: route)
@@ -117,7 +118,16 @@ struct Responder: RequestHandler {
         try await identify(route, &call)
         call.rate = context.rates.admit(call, to: route)
         try requireRate(call)
-        try requirePermission(route, call)
+        if call.principal?.conversationToken != nil {
+            guard let handler = route.tokenHandler else {
+                // The audit chain then has one record for an address and second, as for an unknown caller.
+                call.principal = nil
+                throw Problem(.forbidden, "a conversation token cannot use this operation")
+            }
+            route.handler = handler.handle
+        } else {
+            try requirePermission(route, call)
+        }
         try requireRepeatable(route, call)
         let query = (call.head.path ?? "").drop { $0 != "?" }.dropFirst()
         if !query.isEmpty {
@@ -126,6 +136,18 @@ struct Responder: RequestHandler {
             if !route.isProbe, !route.takesOtherQuery { try call.query.requireNames(route.query.map(\.name)) }
         }
         return .route(route)
+    }
+
+    private func takesTokens(preflight call: Call) -> Bool {
+        guard let method = call.header(.accessControlRequestMethod).flatMap({ HTTPRequest.Method($0) }),
+            case .route(let route, _) = table.match(method, call.path[...])
+        else { return false }
+        return route.tokenHandler != nil
+    }
+
+    private func authenticate(_ credential: String?, from origin: Origin) -> Result<Principal, AccessRefusal> {
+        if let token = ConversationToken(authorization: credential) { return context.access.holder(of: token) }
+        return context.access.authenticate(credential, from: origin)
     }
 
     private func requireRate(_ call: Call) throws(Problem) {
@@ -158,10 +180,10 @@ struct Responder: RequestHandler {
             if let dialect = route.traits.dialect { await dialect.authorization(call) } else {
                 call.authorization(for: route)
             }
-        var caller = context.access.authenticate(credential, from: call.origin)
+        var caller = authenticate(credential, from: call.origin)
         // Another node may have issued the credential a moment ago.
         if case .failure(.invalid) = caller, (try? await cluster.read(.strong)) != nil {
-            caller = context.access.authenticate(credential, from: call.origin)
+            caller = authenticate(credential, from: call.origin)
         }
         switch caller {
         case .success(let principal): call.principal = principal

@@ -132,6 +132,7 @@ struct OpenAPI: Sendable {
         }
         let permissions = route.access.permissions.map(\.rawValue)
         if !permissions.isEmpty { json.field("x-permission", permissions.joined(separator: " or ")) }
+        if route.tokenHandler != nil { json.field("x-conversation-token", true) }
         json.field("parameters", array: { parameters(route, &$0) })
         if case .json(let schema, let isOptional) = route.body {
             json.field(

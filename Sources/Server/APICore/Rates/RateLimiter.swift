@@ -104,14 +104,16 @@ extension RateKey {
         case .byMethod: policy = call.head.method == .get || call.head.method == .head ? .reads : .writes
         }
         guard let caller = Self.caller(call.principal, at: call.origin.network) else { return nil }
-        self.route = route.operation
+        if call.principal?.conversationToken != nil { policy = .conversationToken }
+        self.route = policy == .conversationToken ? "conversation_token" : route.operation
         self.caller = caller
     }
 
     /// Nil: without a limit.
     /// - Parameter network: of the request's origin.
     package static func caller(_ principal: Principal?, at network: String) -> String? {
-        switch principal?.credential {
+        if let id = principal?.conversationToken { return "token \(id)" }
+        return switch principal?.credential {
         case .operatorKey: nil
         // Each key by itself: a program that runs wild does not lock out the one who made its key.
         case .apiKey(let id): "key \(id)"

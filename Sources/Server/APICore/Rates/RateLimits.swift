@@ -4,6 +4,9 @@
 /// The defaults are far above what people and their programs do, and low enough that nobody keeps the others waiting.
 /// The operator's own key has no limit.
 public struct RateLimits: Equatable, Sendable {
+    /// Of one conversation token, on all routes together.
+    private static let conversationTokenRequests = 600
+
     public var reads = 60_000
     public var writes = 12_000
     /// Questions to models.
@@ -22,6 +25,7 @@ public struct RateLimits: Equatable, Sendable {
         case .writes: writes
         case .models: models
         case .logins: logins
+        case .conversationToken: Self.conversationTokenRequests
         }
     }
 }
@@ -32,6 +36,7 @@ package enum RatePolicy: UInt8, CaseIterable, Sendable {
     case writes = 2
     case models = 3
     case logins = 4
+    case conversationToken = 5
 }
 
 /// Which requests are counted together.

@@ -71,6 +71,8 @@ package struct Route: Sendable {
     package var body: Body
     package var responses: [Response]
     package var handler: Handler
+    /// Runs instead of `handler` for a conversation token. Without one, the route refuses such tokens.
+    var tokenHandler: TokenHandler?
 
     /// - Parameter auditAction: by default the operation with its verb moved to the end, so that `purge_dead_letter`
     ///   becomes `dead_letter.purge`.

@@ -12,12 +12,26 @@ package protocol RouteGroup: Sendable {
     var parameters: [ParameterDescription] { get }
     /// The group's own response headers, which pages of the allowed origins may read.
     var exposedHeaders: [String] { get }
+    /// The operations that it opens to conversation tokens. They may be those of other groups.
+    var tokenHandlers: [TokenHandler] { get }
 }
 
 extension RouteGroup {
     package var schemas: [NamedSchema] { [] }
     package var parameters: [ParameterDescription] { [] }
     package var exposedHeaders: [String] { [] }
+    package var tokenHandlers: [TokenHandler] { [] }
+}
+
+/// Handles an operation for conversation tokens, which never reach a route's own handler. It checks permissions itself.
+package struct TokenHandler: Sendable {
+    let operation: String
+    let handle: Route.Handler
+
+    package init(_ operation: String, handle: @escaping Route.Handler) {
+        self.operation = operation
+        self.handle = handle
+    }
 }
 
 /// A group whose clients stay connected, so that it starts, drains and stops with the server.

@@ -1,5 +1,5 @@
 package import APICore
-package import ClusterState
+import ClusterState
 import JSON
 
 /// A part of a conversation's history, for a client or a worker.
@@ -16,17 +16,21 @@ package struct HistoryPage: Sendable {
 
     /// - Parameter start: a negative one counts from the end.
     package static func read(
-        _ conversation: ConversationRecord, start: Int, limit: Int?, in state: ClusterState
+        _ found: FoundConversation, start: Int, limit: Int?, with reader: ConversationReader
     ) async throws(Problem) -> HistoryPage {
-        let length = Int(clamping: conversation.historyLength)
+        let length = Int(clamping: found.record.historyLength)
         var page = HistoryPage(start: start < 0 ? max(0, length + start) : min(start, length), length: length)
         var bytes = 0
-        while page.items.count < min(limit ?? itemLimit, itemLimit), bytes < byteLimit,
-            let payload = state.historyItem(at: UInt64(page.start + page.items.count), of: conversation)
-        {
-            let item = try await state.bytes(of: payload)
-            page.items.append(item)
-            bytes += item.count
+        while bytes < byteLimit {
+            let numbers = found.record.itemNumbers(from: UInt64(page.start + page.items.count))
+                .prefix(min(limit ?? itemLimit, itemLimit) - page.items.count)
+            guard !numbers.isEmpty else { break }
+            for payload in try await reader.items(numbers, bytes: byteLimit - bytes, of: found) where bytes < byteLimit
+            {
+                let item = try await found.state.bytes(of: payload)
+                page.items.append(item)
+                bytes += item.count
+            }
         }
         return page
     }

@@ -1,5 +1,5 @@
 package import APICore
-import Access
+package import Access
 import AgentRuntime
 package import ClusterState
 import JSON
@@ -16,6 +16,11 @@ extension TaskSubmission {
         return !excluded.contains(field)
     }
 
+    /// The fields that a rule or a child may set besides the value. None of them grants an upload, a secret or a URL.
+    static let senderFields = [
+        "public", "title", "priority", "deadline_seconds", "on_deadline", "max_attempts", "budget_usd",
+    ]
+
     package static let busyPolicies: [String: IfBusyCode] = [
         "queue": .queue, "reject": .reject, "interrupt": .interrupt,
     ]
@@ -29,10 +34,36 @@ extension TaskSubmission {
         return try await respond(to: call, with: submit(call, under: idempotency, to: name), waiting: wait)
     }
 
+    /// The decision depends only on the owner, so it does not reveal whether the conversation exists.
+    package func requireAccess(to name: ConversationName, for permissions: [Permission], _ call: Call)
+        async throws(Problem)
+    {
+        let requests = permissions.map { ObjectAuthorizer.Request($0, of: name.ownership, in: call.policyContext) }
+        for decision in try await context.objects.decisions(on: requests, for: call.caller) {
+            switch decision {
+            case .allowed: continue
+            case .hidden: throw Problem(Rejection.conversation(.unknown))
+            case .deniedByPolicy: throw Problem(.forbidden, "denied by the cluster's policy")
+            case .notOwner:
+                let owner = name.team.isEmpty ? "another user" : "the team \(name.team)"
+                throw Problem(
+                    .forbidden,
+                    "a conversation of \(owner) needs a role that controls other users' tasks: analyst, manager or admin"
+                )
+            }
+        }
+    }
+
+    /// The turn of a sender that no route has checked: a rule or a child.
+    func authorizedTurn(_ call: Call, to name: ConversationName) async throws(Problem) -> SubmitTask {
+        try await requireAccess(to: name, for: [.executeTasks, .readTasks], call)
+        return try await turnSubmission(call, to: name)
+    }
+
     /// The checked task and message of a request's body.
     func turnSubmission(_ call: Call, to name: ConversationName) async throws(Problem) -> SubmitTask {
         let agent = try await conversationAgent(name.agent, call)
-        let known = ["value", "if_busy"] + Self.turnFields
+        let known = ["value", "if_busy", "public"] + Self.turnFields
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
         var request = try turnRequest(body, call)
         request.name = name
@@ -68,6 +99,10 @@ extension TaskSubmission {
         }
         var request = TurnRequest()
         request.message = Payload(bytes: call.body[value.range])
+        request.token = call.caller.conversationToken ?? 0
+        var fields = BodyFields(body)
+        request.isPublic = fields.flag("public") ?? false
+        try fields.check()
         if let choice = body["if_busy"] {
             guard let code = Self.busyPolicies[choice.stringValue ?? ""] else {
                 throw .invalid("if_busy", "must be queue, reject or interrupt")
@@ -77,7 +112,7 @@ extension TaskSubmission {
         return request
     }
 
-    private func conversationAgent(_ id: String, _ call: Call) async throws(Problem) -> AgentSpec {
+    package func conversationAgent(_ id: String, _ call: Call) async throws(Problem) -> AgentSpec {
         var state = cluster.state
         // Another node may have defined the agent a moment ago.
         if state.agent(tenant: call.tenant, id: id)?.record.spec.isConversation != true { state = try await newest() }

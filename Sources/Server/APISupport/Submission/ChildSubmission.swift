@@ -1,6 +1,7 @@
 package import APICore
 import Access
 import AgentRuntime
+import Automation
 package import ClusterState
 package import JSON
 import Orchestration
@@ -14,6 +15,8 @@ package struct ChildSubmission: Sendable {
         "budget_usd", "secret", "concurrency_key", "concurrency_limit", "on_deadline",
     ]
 
+    package static let reportFields = ["value"] + TaskSubmission.senderFields
+
     let submission: TaskSubmission
     let authorizer: RouteAuthorizer
     let accounts: AccessControl
@@ -24,16 +27,10 @@ package struct ChildSubmission: Sendable {
     ) {
         let parent = job.task.spec
         let sibling = try await requireAllowed(task, under: job)
-        guard var user = accounts.principal(of: job.task.grant), user.may(.createTasks) else {
-            throw .invalid(
-                "task", "the user \(job.task.grant.user) has no account, or may not create tasks with the parent's key")
-        }
-        user.defaultTeam = parent.team
         var body = Array(call.body[task.range])
         // Other agents may take the same task type.
         if let sibling { body.insert(contentsOf: #","agents":["\#(sibling)"]"#.utf8, at: body.count - 1) }
-        var request = Call(posting: body, to: TaskSubmission.route.path, as: user)
-        request.bind(to: TaskSubmission.route)
+        let request = try self.request(body, in: "task", under: job)
         var child: SubmitTask
         do throws(Problem) {
             _ = try await authorizer.guarded(TaskSubmission.route).handler(request)
@@ -48,6 +45,45 @@ package struct ChildSubmission: Sendable {
         guard !child.spec.automation.performsActions else {
             throw .invalid("task.parameters", "a child cannot perform the action of an integration; use a rule")
         }
+        inherit(from: job, to: &child, task)
+        return (child, request)
+    }
+
+    /// Checks a message to the conversation that the job's task descends from. The child is its turn.
+    package func prepare(report message: JSONNode, of call: Call, under job: JobView) async throws(Problem) -> (
+        task: SubmitTask, call: Call
+    ) {
+        let lineage = job.task.record.lineage
+        guard lineage.hasConversation, !job.task.spec.isTurn else {
+            throw .invalid("message", "only a child of a turn, or its descendant, can send to the conversation")
+        }
+        let request = try self.request(Array(call.body[message.range]), in: "message", under: job)
+        let body = try JSONNode.object(request.body, fields: Self.reportFields, submission.limits, opaque: ["value"])
+        var child: SubmitTask
+        do throws(Problem) {
+            _ = try await authorizer.guarded(TaskSubmission.route).handler(request)
+            child = try await submission.authorizedTurn(request, to: lineage.conversation.name)
+        } catch {
+            guard error.code == .forbidden || error.code == .notFound else { throw error }
+            throw .invalid("message", error.detail ?? "is not allowed")
+        }
+        inherit(from: job, to: &child, body)
+        return (child, request)
+    }
+
+    private func request(_ body: [UInt8], in field: String, under job: JobView) throws(Problem) -> Call {
+        guard var user = accounts.principal(of: job.task.grant), user.may(.createTasks) else {
+            throw .invalid(
+                field, "the user \(job.task.grant.user) has no account, or may not create tasks with the parent's key")
+        }
+        user.defaultTeam = job.task.spec.team
+        var request = Call(posting: body, to: TaskSubmission.route.path, as: user)
+        request.bind(to: TaskSubmission.route)
+        return request
+    }
+
+    private func inherit(from job: JobView, to child: inout SubmitTask, _ task: JSONNode) {
+        let parent = job.task.spec
         child.spec.createdBy = parent.createdBy
         child.spec.team = parent.team
         child.spec.trace = job.trace.map { RecordedTrace($0) } ?? parent.trace
@@ -56,8 +92,8 @@ package struct ChildSubmission: Sendable {
             // Otherwise a rule on the end of a task could start itself again through the children.
             child.spec.automation.depth = parent.automation.depth
             child.spec.automation.source = parent.automation.source
+            child.spec.inheritTurnContext(from: parent)
         }
-        return (child, request)
     }
 
     /// What the workers of a job's agent may use: what its team has, or else what its owner reaches. Nil for everything.

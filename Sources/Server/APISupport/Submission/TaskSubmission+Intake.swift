@@ -2,6 +2,7 @@ import APICore
 package import Access
 package import Automation
 package import ClusterState
+import Egress
 package import JSON
 package import Orchestration
 package import Storage
@@ -21,6 +22,27 @@ extension TaskSubmission: TaskIntake {
         } catch {
             span?.end(errorType: error.code.rawValue)
             throw AutomationError(error)
+        }
+    }
+
+    package func prepare(_ message: JSONValue, to name: ConversationName, for principal: Principal)
+        async throws(AutomationError) -> SubmitTask
+    {
+        let key = PercentEncoding.encode(name.key)
+        let path = "/api/v1/agents/\(PercentEncoding.encode(name.agent))/conversations/\(key)/messages"
+        var call = Call(posting: message.written(), to: path, as: principal)
+        let span = context.tracer?.startRequest("prepare_task", trace: call.trace, caller: nil, since: .zero)
+        call.trace = span?.trace ?? call.trace
+        do throws(Problem) {
+            let known = ["value", "if_busy"] + Self.senderFields
+            _ = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
+            let turn = try await authorizedTurn(call, to: name)
+            span?.end(errorType: nil)
+            return turn
+        } catch {
+            span?.end(errorType: error.code.rawValue)
+            guard error.code == .notFound else { throw AutomationError(error) }
+            throw AutomationError(Problem.invalid("agent", error.detail ?? "agent not found"))
         }
     }
 

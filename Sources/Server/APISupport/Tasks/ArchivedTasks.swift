@@ -44,8 +44,15 @@ package struct ArchivedTasks: Sendable {
         if let name = name(of: key, in: state) { cache.remove(.task, key: name) }
     }
 
-    private func name(of key: TaskKey, in state: ClusterState) -> String? {
-        guard let archive = state.archiveVersion(of: key), let cluster = state.clusterID else { return nil }
+    /// The same for a task that is deleted already.
+    func remove(_ key: TaskKey, cachedAt archiveVersion: UInt64, in state: ClusterState) {
+        if let name = name(of: key, at: archiveVersion, in: state) { cache.remove(.task, key: name) }
+    }
+
+    private func name(of key: TaskKey, at archiveVersion: UInt64? = nil, in state: ClusterState) -> String? {
+        guard let archive = archiveVersion ?? state.archiveVersion(of: key), let cluster = state.clusterID else {
+            return nil
+        }
         return "\(version) \(Entry.format) \(cluster) \(state.generation) \(archive) \(key.id) \(key.tenant)"
     }
 }

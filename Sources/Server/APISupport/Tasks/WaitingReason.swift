@@ -79,6 +79,9 @@ package struct WaitingReason: Equatable {
             until = state.dueWall(of: suspension).map { WallTime(unsigned: $0) }
         } else if task.status != .pending {
             return nil
+        } else if record.awaitsTurn, state.turn(of: task.key)?.conversation.hasLoad == true {
+            kind = .retry
+            message = "Waiting for its conversation to be read from PostgreSQL."
         } else if record.awaitsTurn {
             kind = .dependencies
             message = "Waiting for the earlier turns of its conversation."

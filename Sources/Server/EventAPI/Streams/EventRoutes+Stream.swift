@@ -9,7 +9,7 @@ import Telemetry
 
 extension EventRoutes {
     /// Short, so that a reader soon notices a node that hangs.
-    private static let streamHeartbeat = Duration.seconds(2)
+    static let streamHeartbeat = Duration.seconds(2)
 
     var taskStream: Route {
         Route(
@@ -22,10 +22,10 @@ extension EventRoutes {
                     Schemas.text(matching: StreamCursor.pattern, example: "0")), .consistency,
             ], headers: ["Last-Event-ID", "Prefer", "X-Amas-Index"],
             responses: [.init(200, "One page, or an event for each page.", schema: "StreamPage", streams: true)],
-            handler: readStream)
+            handler: { [self] call throws(Problem) in try await readStream(call, from: streams) })
     }
 
-    private func readStream(_ call: Call) async throws(Problem) -> Answer {
+    func readStream(_ call: Call, from streams: StreamReader) async throws(Problem) -> Answer {
         let key = try key(call)
         let cursor = try call.streamCursor()
         let seconds = try call.wait(limits: limits) ?? 0
@@ -33,7 +33,9 @@ extension EventRoutes {
         try await streams.authorize(call.caller, at: call.origin.address, key)
         // Also for an event stream, whose status cannot report an error later.
         var page = try await streams.page(of: key, from: cursor)
-        if call.accepts("text/event-stream"), call.head.method == .get { return try follow(key, after: page, call) }
+        if call.accepts("text/event-stream"), call.head.method == .get {
+            return try follow(key, after: page, from: streams, call)
+        }
         guard !page.hasNews, seconds > 0 else { return .json(page.document) }
         let place = try sockets.openStream(for: call.caller)
         defer { withExtendedLifetime(place) {} }
@@ -47,7 +49,9 @@ extension EventRoutes {
         return .json(page.document)
     }
 
-    private func follow(_ key: TaskKey, after first: StreamPage, _ call: Call) throws(Problem) -> Answer {
+    private func follow(_ key: TaskKey, after first: StreamPage, from streams: StreamReader, _ call: Call)
+        throws(Problem) -> Answer
+    {
         let place = try sockets.openStream(for: call.caller)
         var answer = Answer.stream(type: "text/event-stream") { [self] write in
             defer { withExtendedLifetime(place) {} }

@@ -41,6 +41,7 @@ struct StreamPage: Sendable {
     var steps: [String] = []
     var reset: Reset?
     var hasMore = false
+    var isForToken = false
     /// The task's final status, on the last page.
     var status: TaskStatus?
 
@@ -85,6 +86,9 @@ struct StreamPage: Sendable {
         json.field("part", entry.part)
         guard let value = entry.value else { return json.field("discard", true) }
         json.name("value")
+        if isForToken, let tool = JSONValue.read(Array(value)).flatMap({ ToolItem($0) }) {
+            return json.value(tool.json)
+        }
         json.raw(value)
     }
 }

@@ -15,6 +15,8 @@ struct StreamReader: RequestHandler {
     let context: APIContext
     let tasks: TaskReader
     let signals = StreamSignals()
+    /// Set in the copy that reads for a conversation token. It replaces the check of the caller's rights.
+    var authorizeToken: (@Sendable () async throws(Problem) -> Void)?
     private let store: JournalStore?
     private let followers: Gauge
     private let resets: Counter
@@ -31,6 +33,7 @@ struct StreamReader: RequestHandler {
 
     /// A stream needs the same rights as the content of the journal.
     func authorize(_ caller: Principal, at address: String, _ key: TaskKey) async throws(Problem) {
+        if let authorizeToken { return try await authorizeToken() }
         let ownership = try await tasks.ownership(of: key)
         let request = PolicyQuestion.Context(address: address, method: "GET", path: "/api/v1/tasks/\(key.id)/stream")
         let permissions = [Permission.readTasks] + Permission.forTaskContent.filter { caller.may($0) }
@@ -88,6 +91,7 @@ struct StreamReader: RequestHandler {
         -> StreamPage
     {
         var page = StreamPage(taskID: key.id, cursor: cursor)
+        page.isForToken = authorizeToken != nil
         guard let task = state.task(key), !(task.record.hasRestore && task.status.isTerminal) else {
             return try await readStored(key, into: page, in: state)
         }

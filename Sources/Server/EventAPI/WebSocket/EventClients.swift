@@ -28,11 +28,12 @@ struct EventClients: Sendable {
     }
 
     /// - Parameter caller: nil for one without a limit of its own.
+    /// - Parameter tokenLimit: that of a conversation token. Tokens leave a tenth of the node's places to users.
     /// - Returns: nil if there is a place, which is taken then.
-    mutating func enter(_ caller: String?) -> Refusal? {
-        guard count < limits.sockets else { return .nodeFull }
+    mutating func enter(_ caller: String?, tokenLimit: Int? = nil) -> Refusal? {
+        guard count < limits.sockets - (tokenLimit == nil ? 0 : limits.sockets / 10) else { return .nodeFull }
         if let caller {
-            guard ofCaller[caller, default: 0] < limits.socketsPerUser else { return .callerFull }
+            guard ofCaller[caller, default: 0] < tokenLimit ?? limits.socketsPerUser else { return .callerFull }
             ofCaller[caller, default: 0] += 1
         }
         count += 1

@@ -183,7 +183,16 @@ final class SocketGate: Sendable {
     func enter(_ principal: Principal, countedBy gauge: Gauge? = nil) throws(Problem) -> Place {
         // Callers are told apart as for the limits of their requests.
         let caller = RateKey.caller(principal, at: "")
-        if let refusal = clients.withLock({ $0.enter(caller) }) { throw problem(refusal) }
+        let limit = principal.conversationToken.map {
+            Int(cluster.state.conversationToken($0)?.spec.limits.connections ?? 0)
+        }
+        if let refusal = clients.withLock({ $0.enter(caller, tokenLimit: limit) }) {
+            var problem = problem(refusal)
+            if let limit, refusal == .callerFull {
+                problem.detail = "the conversation token already has \(limit) connections"
+            }
+            throw problem
+        }
         return Place(self, caller, gauge)
     }
 

@@ -45,12 +45,23 @@ struct JournalFeature: NodeFeature {
                 api.context, tasks: api.tasks, journal: JournalReader(cluster: node.cluster, recorder: journal),
                 files: node.files),
             ResumeRoute(api.context, commands: api.commands, journal: journal),
-            ConversationRoutes(api.context, submission: api.submission, privacy: journal.policy, files: node.files),
+            ConversationRoutes(api.context, submission: api.submission, journal: journal),
         ]
         let restorer = journal.store.map {
             CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)
         }
-        duties = restorer?.duties ?? []
+        duties = (restorer?.duties ?? []) + Self.conversationDuties(on: node, api: api)
         services = [BackgroundService(from: .beforeListening, journal.run)]
+    }
+
+    private static func conversationDuties(on node: NodeParts, api: BaseAPI) -> [LeaderDuty] {
+        let store = node.journal.conversations
+        let sweeper = store.map { ConversationSweeper(cluster: node.cluster, store: $0) }
+        return [
+            ConversationArchiver(cluster: node.cluster, store: store, registry: node.registry, logger: node.logger)
+                .duty,
+            ConversationLoader(cluster: node.cluster, store: store, registry: node.registry, logger: node.logger).duty,
+            ErasedTaskCopies(tasks: api.tasks, files: node.files).duty,
+        ] + (sweeper?.duties ?? [])
     }
 }

@@ -24,8 +24,8 @@ extension ConversationRoutes {
     }
 
     func readConversation(_ call: Call) async throws(Problem) -> Answer {
-        let (conversation, state) = try await findReadable(call)
-        let value = try await state.bytes(of: conversation.state)
+        let conversation = try await findReadable(call)
+        let value = try await conversation.state.bytes(of: conversation.record.state)
         return .json { json in
             conversation.writeSummary(to: &json)
             json.field("state", raw: value.isEmpty ? nil : privacy.redacted(json: value))
@@ -38,9 +38,9 @@ extension ConversationRoutes {
             throw .badRequest("start", "must be a whole number from \(starts.lowerBound) to \(starts.upperBound)")
         }
         let limit = try call.number("limit", in: HistoryPage.requestedItems)
-        let (conversation, state) = try await findReadable(call)
+        let conversation = try await findReadable(call)
         return try await Problem.offLoop {
-            var page = try await HistoryPage.read(conversation, start: start, limit: limit, in: state)
+            var page = try await HistoryPage.read(conversation, start: start, limit: limit, with: reader)
             page.items = page.items.map { privacy.redacted(json: $0) }
             return page.answer
         }
@@ -49,9 +49,10 @@ extension ConversationRoutes {
     func listTurns(_ call: Call) async throws(Problem) -> Answer {
         let limit = try call.limit(limits)
         let before = try call.number("before", in: Self.turnNumbers) ?? .max
-        let (conversation, state) = try await findReadable(call)
+        let conversation = try await findReadable(call)
         return try await Problem.offLoop {
-            try await page(of: state.turns(of: conversation, before: UInt64(before), limit: limit), in: state)
+            let turns = try await reader.turns(of: conversation, before: UInt64(before), limit: limit)
+            return try await page(of: turns, in: conversation.state)
         }
     }
 
@@ -78,27 +79,44 @@ extension ConversationRoutes {
     }
 
     func delete(_ call: Call) async throws(Problem) -> Answer {
-        let (conversation, state) = try await find(call, for: [.deleteTasks])
         var command = ConversationDeleted()
-        command.incarnation = conversation.incarnation
+        command.name = try await authorizedName(call, for: [.deleteTasks])
         command.requestedBy = call.caller.name
+        // A conversation can have tokens before its first message.
+        try await endTokens(of: command.name, call)
+        guard try await reader.exists(command.name, tenant: call.tenant, in: newest()) else { throw Self.missing }
+        // The leader erases these tasks too, but only a moment after the response. So a failure here loses nothing.
+        var erasure = TasksErased()
+        erasure.requestedBy = call.caller.name
+        erasure.taskIds =
+            (try? await reader.evictedTurnTasks(of: command.name, tenant: call.tenant, in: cluster.state)) ?? []
+        _ = try await commit(.conversationDeleted(command), for: call)
+        if !erasure.taskIds.isEmpty {
+            _ = try? await cluster.propose(.tasksErased(erasure), tenant: call.tenant, act: nil)
+        }
+        return nothing()
+    }
+
+    func acceptLoss(_ call: Call) async throws(Problem) -> Answer {
+        let name = try await authorizedName(call, for: Self.reading)
+        guard try await reader.exists(name, tenant: call.tenant, in: newest()) else { throw Self.missing }
+        return try await commit(.conversationLossAccepted(reader.acceptance(of: name, tenant: call.tenant)), for: call)
+    }
+
+    func acceptAllLosses(_ call: Call) async throws(Problem) -> Answer {
+        try await newest().require(version: ClusterState.conversationsSince, for: "a conversation")
+        return try await commit(.conversationLossAccepted(ConversationLossAccepted()), for: call)
+    }
+
+    private func commit(_ body: Command.OneOf_Body, for call: Call) async throws(Problem) -> Answer {
         let outcome: Outcome
         do throws(RequestError) {
-            outcome = try await propose(.conversationDeleted(command), for: call)
+            outcome = try await propose(body, for: call)
         } catch {
             throw Problem(write: error)
         }
         if case .rejected(let rejection) = outcome { throw refusal(rejection) }
-        try await Problem.offLoop { await discardCopies(ofTurnsOf: conversation, in: state) }
         return nothing()
-    }
-
-    /// Removes the cached tasks, and without PostgreSQL their large values, which the projector deletes otherwise.
-    private func discardCopies(ofTurnsOf conversation: ConversationRecord, in state: ClusterState) async {
-        for key in state.turns(of: conversation, before: .max, limit: .max).compactMap(\.task) {
-            submission.tasks.archive?.remove(key, in: state)
-            if submission.tasks.store == nil { try? await files?.discardValues(of: key) }
-        }
     }
 
     func list(_ call: Call) async throws(Problem) -> Answer {
@@ -107,27 +125,29 @@ extension ConversationRoutes {
         guard start != nil || call.query["cursor"] == nil else {
             throw .badRequest("cursor", "is not a cursor returned by this API")
         }
-        let agent = call.query["agent"] ?? ""
         let caller = call.caller
-        let state = try await newest()
-        let found: [ConversationRecord] = try await Problem.offLoop {
-            state.conversations(tenant: caller.tenant, from: start, limit: limit + 1) { name in
-                (agent.isEmpty || name.agent == agent) && caller.may(.readTasks) && caller.reaches(name.ownership)
-                    && (caller.reachesAllTasks || name.ownership.isOwned(by: caller.name))
-            }
+        var filter = ConversationFilter(tenant: caller.tenant)
+        if let agent = call.query["agent"], !agent.isEmpty { filter.agent = agent }
+        filter.owners = caller.reachesAllTasks ? caller.scope : TeamScope(user: caller.name, teams: [])
+        // No conversation has an empty owner.
+        if !caller.may(.readTasks) { filter.owners = TeamScope(user: "", teams: []) }
+        let state = try await requestedState(call)
+        let page = try await Problem.offLoop { [filter] in
+            try await reader.list(filter, from: start, limit: limit, in: state)
         }
-        var shown = Array(found.prefix(limit))
+        var shown = page.conversations
         for permission in Self.reading {
             let requests = shown.map {
-                ObjectAuthorizer.Request(permission, of: $0.name.ownership, in: call.policyContext)
+                ObjectAuthorizer.Request(permission, of: $0.record.name.ownership, in: call.policyContext)
             }
             let decisions = try await context.objects.decisions(on: requests, for: caller)
             shown = zip(shown, decisions).compactMap { $1 == .allowed ? $0 : nil }
         }
-        let next: String? = found.count > limit ? ConversationPosition(found[limit]).cursor : nil
+        let next: String? = page.next?.cursor
         var answer = Answer.json { json in
             json.name("conversations")
             json.array(of: shown) { json, conversation in json.object { conversation.writeSummary(to: &$0) } }
+            json.field("unreadable", page.unreadable)
             json.field("next_cursor", next)
         }
         answer.link(next: next, of: call)
@@ -136,22 +156,20 @@ extension ConversationRoutes {
 
     // MARK: Access
 
-    private func findReadable(_ call: Call) async throws(Problem) -> (ConversationRecord, ClusterState) {
-        let found = try await find(call, for: Self.reading)
+    private func findReadable(_ call: Call) async throws(Problem) -> FoundConversation {
+        let name = try await authorizedName(call, for: Self.reading)
+        guard let found = try await reader.find(name, tenant: call.tenant, in: requestedState(call)) else {
+            throw Self.missing
+        }
         guard call.caller.may(.readTasks) else {
             throw Problem(.forbidden, "permission \(Permission.readTasks.rawValue) is required")
         }
         return found
     }
 
-    /// The read is linearizable, so that a client sees the state of a turn whose result another node has returned.
-    private func find(
-        _ call: Call, for permissions: [Permission]
-    ) async throws(Problem) -> (ConversationRecord, ClusterState) {
-        let name = try await authorizedName(call, for: permissions)
-        let state = try await newest()
-        guard let conversation = state.conversation(named: name, tenant: call.tenant) else { throw Self.missing }
-        return (conversation, state)
+    /// Linearizable by default, so that a client sees the state of a turn whose result another node has returned.
+    private func requestedState(_ call: Call) async throws(Problem) -> ClusterState {
+        call.query["consistency"] == nil ? try await newest() : try await state(for: call)
     }
 
     /// The decision depends only on the owner, so it does not reveal whether the conversation exists.
@@ -172,11 +190,15 @@ extension ConversationRoutes {
                 throw .badRequest("user", "must be the name of a user")
             }
         }
-        for permission in permissions {
-            let request = ObjectAuthorizer.Request(permission, of: name.ownership, in: call.policyContext)
-            try await require(request, call, named: "conversation", missing: Self.missing)
-        }
+        try await submission.requireAccess(to: name, for: permissions, call)
         return name
+    }
+}
+
+extension FoundConversation {
+    fileprivate func writeSummary(to json: inout JSONWriter) {
+        record.writeSummary(to: &json)
+        json.field("state_lost", isLost)
     }
 }
 

@@ -4,8 +4,8 @@ import Access
 import ClusterState
 import HTTPTypes
 import JSON
-import Orchestration
-package import Storage
+package import Orchestration
+import Storage
 import Telemetry
 
 /// Sends messages to conversations, and reads and deletes them.
@@ -15,14 +15,14 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
     package let context: APIContext
     let submission: TaskSubmission
     let privacy: JournalPolicy
-    let files: FileStore?
+    let reader: ConversationReader
     let messages: Counter
 
-    package init(_ context: APIContext, submission: TaskSubmission, privacy: JournalPolicy, files: FileStore?) {
+    package init(_ context: APIContext, submission: TaskSubmission, journal: JournalRecorder) {
         self.context = context
         self.submission = submission
-        self.privacy = privacy
-        self.files = files
+        privacy = journal.policy
+        reader = ConversationReader(context, journal: journal)
         messages = context.registry.counter(
             "amas_conversation_messages_total", help: "Messages that conversations accepted through this node.")
     }
@@ -60,26 +60,38 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                 ], handler: send),
             Route(
                 method: .get, path: path, access: .needs(.executeTasks), operation: "read_conversation",
-                summary: "Get a conversation with its state.", query: owner,
+                summary: "Get a conversation with its state.", query: owner + [.consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "The conversation.", schema: "Conversation")], handler: readConversation),
             Route(
                 method: .get, path: "\(path)/history", access: .needs(.executeTasks),
                 operation: "read_conversation_history", summary: "Get a part of a conversation's history.",
-                query: owner + range, responses: [.init(200, "The items.", schema: "ConversationHistory")],
+                query: owner + range + [.consistency], headers: ["X-Amas-Index"],
+                responses: [.init(200, "The items.", schema: "ConversationHistory")],
                 handler: readHistory),
             Route(
                 method: .get, path: "\(path)/turns", access: .needs(.executeTasks), operation: "list_turns",
-                summary: "List the turns of a conversation, newest first.", query: owner + [limit, before],
+                summary: "List the turns of a conversation, newest first.",
+                query: owner + [limit, before, .consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "One page of results.", schema: "TurnList")], handler: listTurns),
             Route(
                 method: .delete, path: path, access: .needs(.deleteTasks), operation: "delete_conversation",
                 summary: "Delete a conversation with its state, history and turns. Unfinished turns are cancelled.",
                 query: owner, responses: [.init(204, "The conversation is deleted.")], handler: delete),
             Route(
+                method: .post, path: "\(path)/accept-loss", access: .needs(.executeTasks),
+                operation: "accept_conversation_loss",
+                summary: "Let a conversation whose turns fail with state_lost continue from what is left of it.",
+                query: owner, responses: [.init(204, "The conversation accepts turns.")], handler: acceptLoss),
+            Route(
+                method: .post, path: "/api/v1/conversations/accept-loss", access: .needs(.changeCluster),
+                operation: "accept_conversation_losses",
+                summary: "Let all conversations of all owners continue after the losses that are known.",
+                responses: [.init(204, "The losses are accepted.")], handler: acceptAllLosses),
+            Route(
                 method: .get, path: "/api/v1/conversations", access: .needs(.executeTasks),
                 operation: "list_conversations",
                 summary: "List the conversations that the caller may use, the most recently active first.",
-                query: [agent, limit, cursor],
+                query: [agent, limit, cursor, .consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "One page of results.", schema: "ConversationList")], handler: list),
         ]
     }

@@ -118,12 +118,10 @@ package struct JournalRoutes: RouteGroup, RequestHandler {
             let ids = task.plan.map(\.id).joined(separator: ", ")
             throw Problem(.notFound, "the plan has several steps; name one with ?step=: \(ids)")
         }
-        guard let result = task.currentExecutions.first(where: { $0.stepID == step })?.result,
-            let data = RawJSON.member("data", of: result)
-        else { throw Problem(.notFound, "the task has no step of this ID for which a worker has returned a value") }
-        guard let file = AgentResult.DataFile(inResult: result) else { return .json(Array(data)) }
-        let values = ValueStore(files: try state.require(files), vault: nil)
-        return .json(try await Problem.offLoop { try await values.result(file, of: key) })
+        guard let data = try await task.data(ofStep: step, files: files, in: state) else {
+            throw Problem(.notFound, "the task has no step of this ID for which a worker has returned a value")
+        }
+        return .json(data)
     }
 }
 

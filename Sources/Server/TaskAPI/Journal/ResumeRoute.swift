@@ -84,6 +84,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
             if live == nil || live?.hasRestore == true && task.status.isTerminal {
                 try await checkStoredParts(of: task, command.resumption, in: state)
             }
+            try await ConversationReader(context, journal: journal).loadTurn(of: key, in: state)
         } catch {
             return try await commands.triggered(commands.firstOutcome(under: idempotency(call), call, despite: error))
         }

@@ -35,7 +35,9 @@ extension NotificationRoutes {
         }
         var answer = Answer.json { json in
             json.name("notifications")
-            json.array(of: list.notifications) { json, notification in json.object(notification.write) }
+            json.array(of: list.notifications) { json, notification in
+                json.object { notification.write(to: &$0, in: cluster.state) }
+            }
             json.field("total", list.total)
             json.field("next_cursor", list.next?.description)
         }
@@ -70,7 +72,7 @@ extension NotificationRoutes {
 }
 
 extension StoredNotification {
-    fileprivate func write(to json: inout JSONWriter) {
+    fileprivate func write(to json: inout JSONWriter, in state: ClusterState) {
         let record = event.record
         json.field("notification_id", id.description)
         json.field("event", record.kind.name)
@@ -78,6 +80,7 @@ extension StoredNotification {
         json.field("title", title)
         json.field("created_by", record.createdBy)
         json.field("step", record.stepID.isEmpty ? nil : record.stepID)
+        json.field("request", state.approvalRequestID(of: record))
         json.field("agent", record.agent.isEmpty ? nil : record.agent)
         json.field("summary", record.summary.isEmpty ? nil : record.summary)
         json.field("reason", record.hasFailure ? record.failure.reason?.name : nil)

@@ -45,7 +45,8 @@ extension Schemas {
                     "event": ["type": "string", "enum": ["task_completed", "task_failed", "approval_required"]],
                     "task_id": string, "title": nullable(string), "created_by": string, "step": nullable(string),
                     "agent": nullable(string), "summary": nullable(string), "reason": nullable(string),
-                    "message": nullable(string), "occurred_at": time, "read_at": nullable(time),
+                    "message": nullable(string), "request": nullable(string), "occurred_at": time,
+                    "read_at": nullable(time),
                 ], required: ["notification_id", "event", "task_id", "occurred_at", "read_at"])
         ),
         (

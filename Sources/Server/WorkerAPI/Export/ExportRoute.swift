@@ -41,6 +41,8 @@ package struct ExportRoute: RouteGroup, RequestHandler {
                 "the task is \(document.status.name), and its checkpoints are no longer kept; only a task that is "
                     + "unfinished or can be resumed (journal.resume_days) can be exported")
         }
+        // The row of a turn may have left the state.
+        guard !task.spec.isTurn else { throw Problem(Rejection.conversation(.rerun)) }
         let jobs = state.activeWorkerSteps(of: task).map { state.nextJob(forStep: $0, of: task) }
         guard !jobs.isEmpty else { throw Problem(.wrongState, "the task has no unfinished step for a worker") }
         for job in jobs { try requireWork(on: job, call, in: live) }

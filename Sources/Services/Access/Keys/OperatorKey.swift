@@ -3,7 +3,7 @@ import Digests
 /// The key of the nodes' configuration, with which a cluster begins: it opens everything, and needs neither user nor
 /// log.
 public struct OperatorKey: AccessPolicy {
-    private let digest: [UInt8]
+    let digest: [UInt8]
     let owner: Principal
 
     /// - Precondition: the key is not empty.

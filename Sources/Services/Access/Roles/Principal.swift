@@ -34,6 +34,8 @@ public struct Principal: Hashable, Sendable {
     public var defaultTeam = ""
     /// The only team for which an API key may call models and save objects.
     public var boundTeam: String?
+    /// Set if the caller is the public, with a conversation token that this user and credential have created.
+    public var conversationToken: UInt64?
 
     public init(
         name: String, tenant: String = "default", credential: Credential, roles: [Role] = [],

@@ -16,6 +16,19 @@ enum DeletionSQL {
             ])
     }
 
+    /// Queues the remaining children of tasks that a conversation's erasure has deleted.
+    static func eraseChildren(of erasures: [(task: TaskKey, actor: String)]) -> PostgresStatement {
+        PostgresStatement(
+            """
+            SELECT erase_children(tenant, task_id, actor)::text
+            FROM unnest($1::text[], $2::text[], $3::text[]) AS e (tenant, task_id, actor)
+            """,
+            [
+                .textArray(erasures.map(\.task.tenant.storable)), .textArray(erasures.map(\.task.id)),
+                .textArray(erasures.map(\.actor.storable)),
+            ])
+    }
+
     /// Wraps writes about tasks that happen outside the task projection, so that they leave no row of a deleted task. The lock
     /// puts them entirely before or entirely after each deletion.
     static func guarding(

@@ -17,6 +17,7 @@ struct BatchPlan {
     /// changed others too, which come in the next batch. Zero without any item.
     private(set) var through: Revision
     private var deletions: [(item: OutboxItem, actor: String)] = []
+    private var erasures: [(task: TaskKey, actor: String)] = []
     /// Bytes of the tasks' JSON and specs.
     private(set) var bytes = 0
     /// Each task and execution has a statement of its own, so that an error names its task. A single task always has,
@@ -54,6 +55,7 @@ struct BatchPlan {
                 entries.append(Entry(item: item, task: task, archive: archive))
             } else if let deletion = state.deletion(item.key) {
                 deletions.append((item, deletion.deletedBy))
+                if deletion.isErasure { erasures.append((item.key, deletion.deletedBy)) }
             }
             through = state.isLastOfRevision(item) ? item.revision : item.revision.predecessor
         }
@@ -97,7 +99,8 @@ struct BatchPlan {
 
     /// The statements, each part small enough for one round trip. Always at least one part.
     func parts(_ limits: StorageLimits) -> [[PostgresStatement]] {
-        let deleting = deletions.isEmpty ? [] : [DeletionSQL.delete(deletions)]
+        var deleting = deletions.isEmpty ? [] : [DeletionSQL.delete(deletions)]
+        if !erasures.isEmpty { deleting.append(DeletionSQL.eraseChildren(of: erasures)) }
         if !isSeparate, entries.count > 1 {
             let executions = entries.flatMap { entry in
                 entry.task.executions.map { ExecutionRow.row($0, of: entry.task.key, entry.task.revision.stored) }

@@ -17,6 +17,7 @@ final class Monitor {
     private(set) var stateMachineSafety = StateMachineSafety()
     private var sessionOnce = SessionOnce()
     private var leaseFencing = LeaseFencing()
+    private(set) var turnOrder = TurnOrder()
     private var configQuorumOverlap = ConfigQuorumOverlap()
     private var committedMembership: CommittedMembership
 
@@ -74,7 +75,12 @@ final class Monitor {
             guard isFirst else { return }
             try sessionOnce.check(applied)
             if world.hasClockFaults { try ClockSafety.check(process.machine, after: applied, in: world) }
-            if world.options.workload.hasWorkers, let mark = try leaseFencing.check(entry, applied) { world.marks.hit(mark) }
+            if world.options.workload.hasWorkers, let mark = try leaseFencing.check(entry, applied) {
+                world.marks.hit(mark)
+            }
+            if world.options.workload.hasConversations, let mark = try turnOrder.check(entry, applied) {
+                world.marks.hit(mark)
+            }
             if let session = applied.session { world.workload.applied(session, applied.sequence, at: applied.index) }
             if applied.events.contains(where: { $0.kind == .taskCompleted }) { world.marks.hit(.taskCompleted) }
         }

@@ -21,6 +21,7 @@ extension Process {
         if now >= nextRegistration { announce(now) }
         guard isAlive else { return }
         if world.options.workload.hasWorkers, hasSession { actForWorkers() }
+        if world.options.workload.hasConversations, hasSession { actForConversations() }
         guard isAlive else { return }
         if raft.standing.role == .leader { lead(now) }
         guard isAlive else { return }
@@ -55,6 +56,8 @@ extension Process {
             created.machineVersion = version == 1 ? 0 : version
             // What ended and is persisted goes at once.
             created.settings.retainedLimitBytes = 1
+            // Some evicted conversations then have a tombstone, and others only their hash bucket.
+            if world.options.workload.hasConversations { created.settings.tombstoneLimit = 1 }
             nextRegistration = now + 500_000
             return proposeOutsideSession(.clusterCreated(created))
         }

@@ -26,7 +26,7 @@ extension Process {
         proposeOutsideSession(.leasesExpired(.with { ($0.proposerTerm, $0.leaseSha256) = (term, [lease.leaseSha256]) }))
     }
 
-    private var claim: JobsClaimed {
+    var claim: JobsClaimed {
         let unique: [UInt64] = [id.rawValue, boot.rawValue, proposals.next, world.now]
         return .with {
             ($0.queues, $0.worker, $0.timeoutMilliseconds) = ([Workload.queue], "worker", 3_000)

@@ -24,6 +24,7 @@ extension SimulationOptions {
         options.node.oldestVersion = random.pick([newest, newest, UInt32(random.number(1...Int(newest)))])
         options.workload.hasWorkers = random.chance(perMille: 250)
         options.faults.clockJump = random.pick([0, 0, 0, 10, 40])
+        options.workload.hasConversations = !options.workload.hasWorkers && random.chance(perMille: 250)
         return options
     }
 

@@ -105,6 +105,8 @@ struct WorkloadOptions {
     var titleBytes = 1
     /// Whether half of the submitted tasks are for workers.
     var hasWorkers = false
+    /// Whether the nodes run conversations. Their turns take the place of the workers' tasks.
+    var hasConversations = false
     // Weights of what clients do.
     var creations = 2
     var additions = 6

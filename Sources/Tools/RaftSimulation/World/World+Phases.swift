@@ -164,6 +164,7 @@ extension World {
         let last = leader.raft.lastLog.index
         if leader.raft.membership.isJoint { return "a change of the members is under way" }
         if let reason = reasonMembersChange(leader) { return reason }
+        if monitor.turnOrder.hasOpenTurns { return "a turn is open" }
         for node in members {
             guard let process = node.process else { return "node \(node.id) is down" }
             if process.isTerminating { return "node \(node.id) is ending" }

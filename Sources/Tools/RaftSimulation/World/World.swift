@@ -44,6 +44,7 @@ final class World {
     var random: RandomStreams
     private(set) var violation: Violation?
     var marks = Marks()
+    var conversationDatabase = ConversationDatabase()
     var trace: Trace
     lazy var monitor = Monitor(world: self)
     lazy var workload = Workload(world: self)

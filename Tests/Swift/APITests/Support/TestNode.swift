@@ -143,7 +143,7 @@ final class TestNode: Sendable {
             DeploymentRoutes(context, presence: workers.presence), MoveRoute(work), ExportRoute(work),
             JournalRoutes(context, tasks: api.tasks, journal: reader, files: files),
             ResumeRoute(context, commands: api.commands, journal: journal),
-            ConversationRoutes(context, submission: api.submission, privacy: journal.policy, files: files),
+            ConversationRoutes(context, submission: api.submission, journal: journal),
             UsageRoutes(context, database: api.database), LimitRoutes(context),
         ]
         groups.append(

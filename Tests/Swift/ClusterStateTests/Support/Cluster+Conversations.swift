@@ -76,7 +76,8 @@ extension Cluster {
     @discardableResult
     mutating func deleteConversation(_ name: ConversationName = .chat()) throws -> Applied {
         var command = ConversationDeleted()
-        command.incarnation = conversation(name)?.incarnation ?? 0
+        command.name = name
+        command.requestedBy = name.user
         return try request(.conversationDeleted(command))
     }
 }

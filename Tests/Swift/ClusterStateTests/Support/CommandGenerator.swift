@@ -13,6 +13,9 @@ struct CommandGenerator {
     private var floors: [Envelope.Session: UInt64] = [:]
     private var sent: [[UInt8]] = []
     private var taskCount = 0
+    /// Whether it also draws the commands of conversations.
+    var usesConversations = false
+    var conversationArchive = MockArchive()
     /// What PostgreSQL has been given of tasks that had ended.
     private var archived: [TaskView] = []
     private let tenants = ["default", "other"]
@@ -50,6 +53,9 @@ struct CommandGenerator {
         }
         if state.machineVersion >= ClusterState.workersSince, random.chance(8) {
             return encode(workerCommand(state), inSession: true, state)
+        }
+        if usesConversations, state.supportsConversations, random.chance(50) {
+            return encode(conversationCommand(state), inSession: true, state)
         }
         let (body, inSession) = command(for: state)
         return encode(body, inSession: inSession, state)

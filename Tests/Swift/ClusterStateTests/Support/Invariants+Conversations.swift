@@ -8,6 +8,9 @@ extension Invariants {
             indexes.conversations.conversationChanged(from: nil, to: row.record)
             indexes.payloadsChanged(from: [], to: row.record.payloadParts)
         }
+        for (digest, row) in tables.conversationTombstones.rows {
+            indexes.conversations.archive.tombstoneChanged(digest, from: nil, to: row.record)
+        }
         for (key, row) in tables.turns.rows {
             indexes.conversations.turnChanged(key, from: nil, to: row.record)
             indexes.payloadsChanged(from: [], to: row.record.payloadParts)
@@ -29,6 +32,26 @@ extension Invariants {
         require("activity", kept.activity.elementsEqual(right.activity))
         require("due", kept.due.elementsEqual(right.due))
         require("sums", kept.bytes == right.bytes && kept.queuedTurns == right.queuedTurns)
+        let queues: [KeyPath<ConversationArchiveIndex, Ranking<UInt64>>] = [
+            \.unsaved, \.loading, \.releasable, \.byMark, \.byGeneration,
+        ]
+        for queue in queues {
+            require(
+                "archive", kept.archive[keyPath: queue].entries.elementsEqual(right.archive[keyPath: queue].entries))
+        }
+        let kinds: [KeyPath<ConversationArchiveIndex, Ranking<ConversationDigest>>] = [
+            \.evicted, \.lost, \.savedEnds, \.unsavedEnds,
+        ]
+        for kind in kinds {
+            require(
+                "tombstones", kept.archive[keyPath: kind].entries.elementsEqual(right.archive[keyPath: kind].entries))
+        }
+        let listed: Int = kinds.reduce(0) { $0 + kept.archive[keyPath: $1].entries.count }
+        require("each tombstone is of one kind", listed == state.tables.conversationTombstones.count)
+        for (_, row) in state.tables.conversations.rows where row.record.runningTurn != 0 {
+            require("a lost one runs", state.awaitsLoad(row.record) || !state.isLost(row.record))
+            require("a placeholder runs", !row.record.hasLoad || row.record.load.code != .placeholder)
+        }
         for (task, _) in kept.turns {
             require("a deleted task has a message", !state.isDeleted(task))
             guard let record = state.tables.tasks[task], record.awaitsTurn else { continue }

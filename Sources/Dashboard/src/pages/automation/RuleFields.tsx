@@ -12,6 +12,7 @@ type Fields = Record<string, unknown>;
 const effects = {
   task: "Submit a task",
   action: "Perform an integration's action",
+  conversation: "Send a message to a conversation",
   message: "Send a message to a task",
   "message,task": "Send a message, or else submit a task",
 };
@@ -55,6 +56,12 @@ export function readRule(values: FormValues, old: Rule | undefined): Schemas["Ne
     topic: values("message.topic").trim(),
     value: valueFrom(values("message.value")),
   };
+  const conversation = {
+    ...old?.conversation,
+    agent: values("conversation.agent").trim(),
+    key: values("conversation.key").trim(),
+    value: valueFrom(values("conversation.value")),
+  };
   return {
     name: values("name").trim(),
     source: values("source"),
@@ -65,6 +72,7 @@ export function readRule(values: FormValues, old: Rule | undefined): Schemas["Ne
     task: chosen.includes("task") ? readTask(values, old?.task) : null,
     action: chosen.includes("action") ? action : null,
     message: chosen.includes("message") ? message : null,
+    conversation: chosen.includes("conversation") ? conversation : null,
     baseline_target: values("baseline_target").trim() || null,
     dedupe_key: values("dedupe_key").trim() || null,
     max_per_minute: Number(values("max_per_minute")) || null,
@@ -74,7 +82,7 @@ export function readRule(values: FormValues, old: Rule | undefined): Schemas["Ne
 export function RuleFields({ rule }: { rule?: Rule }): ReactElement {
   const [source, setSource] = useState(rule?.source ?? "tasks");
   const [effect, setEffect] = useState(
-    rule ? (["action", "message", "task"] as const).filter((name) => rule[name]).join() : "task",
+    rule ? (["action", "conversation", "message", "task"] as const).filter((name) => rule[name]).join() : "task",
   );
   const integrations = useIntegrations().data ?? [];
   const described = usePlatforms().data;
@@ -112,6 +120,7 @@ export function RuleFields({ rule }: { rule?: Rule }): ReactElement {
       {effect.includes("action") && (
         <ActionFields action={rule?.action ?? {}} integrations={integrations} platforms={described?.platforms ?? []} />
       )}
+      {effect.includes("conversation") && <ConversationFields conversation={rule?.conversation ?? {}} />}
       {effect.includes("message") && <MessageFields message={rule?.message ?? {}} />}
       {effect.includes("task") && (
         <>
@@ -181,6 +190,23 @@ function ActionFields({ action, integrations, platforms }: ActionProps): ReactEl
         noun="parameter"
         initial={name === action.action ? pairsFrom(action.parameters) : required}
       />
+    </>
+  );
+}
+
+function ConversationFields({ conversation }: { conversation: Fields }): ReactElement {
+  const { agent = "", key = "", value = "" } = conversation;
+  return (
+    <>
+      <Field label="Agent">
+        <input name="conversation.agent" required defaultValue={`${agent}`} spellCheck={false} />
+      </Field>
+      <Field label="Conversation key" hint="For a Slack thread: {{event.channel}}:{{event.thread_ts}}">
+        <input name="conversation.key" required defaultValue={`${key}`} spellCheck={false} />
+      </Field>
+      <Field label="Message" hint="To post the reply, add a rule on task.completed that uses {{task.report}}.">
+        <input name="conversation.value" defaultValue={textFrom(value)} />
+      </Field>
     </>
   );
 }

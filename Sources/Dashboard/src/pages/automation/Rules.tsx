@@ -48,10 +48,7 @@ export function Rules(): ReactElement {
                     <>
                       <span className="strong">{rule.name}</span> {!rule.enabled && <Badge status="disabled" />}
                       <span className="muted small block">
-                        {rule.source}: {rule.events.join(", ")} →{" "}
-                        {rule.action
-                          ? `${rule.action.integration}: ${rule.action.action}`
-                          : `${rule.task?.task_type ?? "send a message"}`}
+                        {rule.source}: {rule.events.join(", ")} → {effectOf(rule)}
                       </span>
                     </>
                   ),
@@ -83,6 +80,12 @@ export function Rules(): ReactElement {
       <Events source="tasks" title="Task events that fired rules" />
     </Page>
   );
+}
+
+function effectOf(rule: Rule): string {
+  if (rule.action) return `${rule.action.integration}: ${rule.action.action}`;
+  if (rule.conversation) return `a conversation of ${rule.conversation.agent}`;
+  return `${rule.task?.task_type ?? "send a message"}`;
 }
 
 /** Adds the error of the delivery, for users who may read it. */

@@ -10,6 +10,7 @@ import { Pager } from "../../components/Table";
 import { CodeBlock } from "../../components/Values";
 import { exactText, revealed } from "../../json";
 import { navigate, useLocation, withQuery } from "../../router";
+import { BrowserAccess } from "./BrowserAccess";
 import { Turn } from "./Turn";
 
 const turnsPerPage = 20;
@@ -24,14 +25,14 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
   const conversation = useResource(
     `${query}`,
     async () => {
-      const [{ state }, { turns }] = await Promise.all([
+      const [{ state, state_lost }, { turns }] = await Promise.all([
         api("GET /api/v1/agents/{agent_id}/conversations/{key}", { path, query: owner }),
         api("GET /api/v1/agents/{agent_id}/conversations/{key}/turns", {
           path,
           query: { ...owner, limit: turnsPerPage, before: Number(before) || undefined },
         }),
       ]);
-      return { state, turns: turns.reverse() };
+      return { state, isLost: state_lost, turns: turns.reverse() };
     },
     { pollSeconds: 2 },
   );
@@ -52,6 +53,11 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
     return "The conversation is deleted.";
   }
 
+  async function acceptLoss(): Promise<string> {
+    await api("POST /api/v1/agents/{agent_id}/conversations/{key}/accept-loss", { path, query: owner });
+    return "The conversation accepts turns again.";
+  }
+
   const oldest = conversation.data?.turns[0]?.number ?? 1;
   return (
     <Page
@@ -66,8 +72,23 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
       }
     >
       <Loaded resource={conversation}>
-        {({ state, turns }) => (
+        {({ state, isLost, turns }) => (
           <>
+            {isLost && (
+              <Card
+                title="State lost"
+                actions={
+                  <DialogButton label="Accept loss" title="Continue from the older state?" onConfirm={acceptLoss}>
+                    <p>The agent will not remember the lost turns, and may repeat their effects.</p>
+                  </DialogButton>
+                }
+              >
+                <p>
+                  This conversation may have lost turns in a restore or a failover of PostgreSQL. New turns fail until
+                  you accept the state below.
+                </p>
+              </Card>
+            )}
             <Card title="Turns">
               <div className="stack">
                 <Pager
@@ -84,6 +105,7 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
             <Card title="State">
               <CodeBlock label="state" text={exactText(state ?? {})} />
             </Card>
+            {account.may("task:create") && <BrowserAccess name={{ agent, key: path.key, ...owner }} />}
           </>
         )}
       </Loaded>

@@ -33,8 +33,9 @@ export function Conversations(): ReactElement {
     <Page title="Conversations">
       <Card title="All that you may use" actions={<TextFilter name="agent" label="Agent" />}>
         <Loaded resource={page}>
-          {({ conversations, next_cursor }) => (
+          {({ conversations, next_cursor, unreadable }) => (
             <>
+              {unreadable > 0 && <p className="error">{count(unreadable)} more cannot be decrypted.</p>}
               <Table
                 label="Conversations"
                 rows={conversations}
@@ -49,6 +50,7 @@ export function Conversations(): ReactElement {
                   { header: "Agent", cell: (row) => row.agent },
                   { header: "Owner", cell: ({ user, team }) => (team ? `Team ${team}` : user) },
                   { header: "Turns", kind: "number", cell: (row) => count(row.turns) },
+                  { header: "State", cell: (row) => (row.state_lost ? "May be outdated" : "Current") },
                   { header: "Last activity", cell: (row) => <Time value={row.updated_at} /> },
                 ]}
               />

@@ -1,0 +1,98 @@
+import JSON
+
+/// The AI SDK's UI message stream. A reply is one message with one step, so `reset-step` takes all of it back.
+struct AISDKEncoder: ChatEncoder {
+    static let name = "ai_sdk"
+    static let trailer = ServerSentEvent.event(id: nil, data: Array("[DONE]".utf8))
+
+    /// The client adds to the assistant's message that it already has.
+    let continuesMessage: Bool
+
+    func start(_ reply: Reply) -> [JSONValue] {
+        [
+            ["type": "start", "messageId": .string(reply.taskID), "messageMetadata": Self.metadata(.running)],
+            ["type": continuesMessage ? "reset-step" : "start-step"],
+        ]
+    }
+
+    func events(for change: ReplyChange, in reply: Reply) -> [JSONValue] {
+        switch change {
+        case .reset: return [["type": "reset-step"]]
+        case .textStarted(let id): return [["type": "text-start", "id": .string(id)]]
+        case .textAdded(let id, let text): return [["type": "text-delta", "id": .string(id), "delta": .string(text)]]
+        case .textEnded(let id): return [["type": "text-end", "id": .string(id)]]
+        case .data(let value): return [["type": "data-item", "data": value]]
+        case .toolCalled(let id, let tool):
+            // Without `providerExecuted`, the client would try to run the tool itself.
+            let event: JSONValue = [
+                "type": "tool-input-available", "toolCallId": .string(id), "toolName": .string(tool.name),
+                "input": tool.arguments, "providerExecuted": true,
+            ]
+            return [event]
+        case .toolChanged(let id, let tool):
+            let call = JSONValue.string(id)
+            switch tool.state {
+            case .running: return []
+            case .finished(let value): return [["type": "tool-output-available", "toolCallId": call, "output": value]]
+            case .failed:
+                return [["type": "tool-output-error", "toolCallId": call, "errorText": .string(Reply.toolFailure)]]
+            case .awaiting(let approval):
+                let approvalID = JSONValue.string(reply.id(of: approval))
+                return [["type": "tool-approval-request", "toolCallId": call, "approvalId": approvalID]]
+            }
+        }
+    }
+
+    func end(_ reply: Reply) -> [JSONValue] {
+        let last: JSONValue =
+            switch reply.status {
+            case .running: ["type": "error", "errorText": .string(Reply.interruption)]
+            case .failed: ["type": "error", "errorText": .string(Reply.failure)]
+            case .cancelled: ["type": "abort"]
+            case .completed: ["type": "finish", "finishReason": "stop"]
+            case .waitingApproval: ["type": "finish", "finishReason": "tool-calls"]
+            }
+        return [
+            ["type": "finish-step"], ["type": "message-metadata", "messageMetadata": Self.metadata(reply.status)], last,
+        ]
+    }
+
+    static func messages(of exchange: Exchange) -> [JSONValue] {
+        let reply = exchange.reply
+        let text: JSONValue = ["type": "text", "text": .string(exchange.text)]
+        let step: JSONValue = ["type": "step-start"]
+        let parts = [step] + reply.parts.indices.map { part($0, of: reply) }
+        let sender: JSONValue = ["sender": .string(exchange.sender)]
+        return [
+            ["id": .string(exchange.messageID), "role": "user", "metadata": sender, "parts": [text]],
+            [
+                "id": .string(reply.taskID), "role": "assistant", "metadata": metadata(reply.status),
+                "parts": .array(parts),
+            ],
+        ]
+    }
+
+    private static func metadata(_ status: Reply.Status) -> JSONValue { ["status": .string(status.rawValue)] }
+
+    private static func part(_ index: Int, of reply: Reply) -> JSONValue {
+        switch reply.parts[index] {
+        case .text(let text):
+            return ["type": "text", "text": .string(text), "state": reply.status == .running ? "streaming" : "done"]
+        case .data(let value): return ["type": "data-item", "data": value]
+        case .tool(let tool):
+            let call: [String: JSONValue] = [
+                "type": .string("tool-\(tool.name)"), "toolCallId": .string(reply.id(ofPart: index)),
+                "input": tool.arguments, "providerExecuted": true,
+            ]
+            let state: [String: JSONValue] =
+                switch tool.state {
+                case .running: ["state": "input-available"]
+                case .finished(let value): ["state": "output-available", "output": value]
+                case .failed: ["state": "output-error", "errorText": .string(Reply.toolFailure)]
+                case .awaiting(let approval):
+                    ["state": "approval-requested", "approval": ["id": .string(reply.id(of: approval))]]
+                }
+            return JSONValue(members: call.merging(state) { $1 })
+        }
+    }
+}

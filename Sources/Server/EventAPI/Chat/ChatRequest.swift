@@ -1,0 +1,76 @@
+import APICore
+import JSON
+
+/// What counts in the request of a chat client: its newest user message, and its decisions. No agent gets the rest.
+struct ChatRequest {
+    struct Decision {
+        let approval: ChatID
+        let isApproved: Bool
+        let reason: String
+    }
+
+    private static let mostDecisions = 256
+
+    let body: JSONValue
+    /// The client's messages up to the newest of the user, and those after it.
+    let earlier: [JSONValue]
+    let later: [JSONValue]
+    private(set) var decisions: [Decision] = []
+
+    private init(_ call: Call, _ limits: APILimits) throws(Problem) {
+        do throws(JSONError) {
+            body = JSONValue(try JSONReader.read(call.body, limits: limits.promptJSON))
+        } catch {
+            throw Problem(error)
+        }
+        guard let messages = body["messages"]?.arrayValue else { throw .invalid("messages", "must be an array") }
+        let end = messages.lastIndex { $0["role"] == "user" }.map { $0 + 1 } ?? 0
+        earlier = Array(messages[..<end])
+        later = Array(messages[end...])
+    }
+
+    init(aiSDK call: Call, _ limits: APILimits) throws(Problem) {
+        try self.init(call, limits)
+        for part in later.last?["parts"]?.arrayValue ?? [] where part["state"] == "approval-responded" {
+            try addDecision(on: part["approval"]?["id"], part["approval"], field: "approval")
+        }
+    }
+
+    init(agUI call: Call, _ limits: APILimits) throws(Problem) {
+        try self.init(call, limits)
+        for entry in body["resume"]?.arrayValue ?? [] {
+            let payload: JSONValue? = entry["status"] == "resolved" ? entry["payload"] : ["approved": false]
+            try addDecision(on: entry["interruptId"], payload, field: "resume")
+        }
+    }
+
+    private mutating func addDecision(on id: JSONValue?, _ answer: JSONValue?, field: String) throws(Problem) {
+        guard let approval = ChatID(id?.stringValue), let isApproved = answer?["approved"]?.boolValue else {
+            throw .invalid(field, "must have the ID of an approval request, and approved as true or false")
+        }
+        let reason = answer?["reason"]?.stringValue ?? ""
+        guard !reason.utf8.contains(0) else { throw .invalid(field, "the reason must not contain U+0000") }
+        guard decisions.count < Self.mostDecisions else {
+            throw .invalid(field, "a request may have at most \(Self.mostDecisions) decisions")
+        }
+        decisions.append(Decision(approval: approval, isApproved: isApproved, reason: reason))
+    }
+
+    /// The turn of whose reply the client has a part.
+    var repliedTask: String? { later.compactMap { ChatID($0["id"]?.stringValue) }.last?.task }
+
+    /// The AI SDK has `parts`, and AG-UI has `content` as text or as such parts.
+    func newestMessage() throws(Problem) -> (id: String, text: String) {
+        guard let message = earlier.last, let id = message["id"]?.stringValue, !id.isEmpty else {
+            throw .invalid("messages", "must have a user message with an id")
+        }
+        let content = message["parts"] ?? message["content"]
+        let parts = content?.arrayValue ?? []
+        let texts = parts.filter { $0["type"] == "text" }.compactMap { $0["text"]?.stringValue }
+        let text = content?.stringValue ?? texts.joined(separator: "\n")
+        guard texts.count == parts.count, !text.isEmpty else {
+            throw .invalid("messages", "the newest user message must have text, and nothing else")
+        }
+        return (id, text)
+    }
+}

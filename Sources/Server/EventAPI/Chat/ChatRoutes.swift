@@ -1,0 +1,142 @@
+package import APICore
+package import APISupport
+import Access
+import HTTPTypes
+import JSON
+package import Orchestration
+package import Storage
+import Telemetry
+
+/// All that a conversation token can call: the chat protocols, and its own form of a few other routes.
+package final class ChatRoutes: RouteGroup, RequestHandler {
+    private typealias Operation = @Sendable (PublicConversation) async throws -> Answer
+
+    static let aiSDKHeader = "X-Vercel-AI-UI-Message-Stream"
+    static let requestedTurns = 1...100
+    static let defaultTurns = 20
+
+    private static let operations: [String: Operation] = [
+        "create_turn": { try await $0.createTurn() },
+        "list_turns": { try await $0.listTurns() },
+        "read_task": { try await $0.readTask() },
+        "read_stream": { try await $0.readStream() },
+        "cancel_task": { try await $0.cancelTask() },
+        "approve_step": { try await $0.decideStep(isApproved: true) },
+        "reject_step": { try await $0.decideStep(isApproved: false) },
+        "send_ai_sdk_chat": { try await $0.sendWithAISDK() },
+        "resume_ai_sdk_chat": { try await $0.resumeWithAISDK() },
+        "list_ai_sdk_messages": { try await $0.listMessages(with: AISDKEncoder.self) },
+        "run_ag_ui_chat": { try await $0.runWithAGUI() },
+        "list_ag_ui_messages": { try await $0.listMessages(with: AGUIEncoder.self) },
+        "stop_chat": { try await $0.stopAll() },
+    ]
+
+    package let context: APIContext
+    let events: EventRoutes
+    let submission: TaskSubmission
+    let commands: TaskCommands
+    let privacy: JournalPolicy
+    let reader: ConversationReader
+    let files: FileStore?
+    let messages: Counter
+    let refusals: CounterFamily
+    let responses: CounterFamily
+
+    package init(_ api: BaseAPI, events: EventRoutes, journal: JournalRecorder, files: FileStore?) {
+        context = api.context
+        submission = api.submission
+        commands = api.commands
+        self.events = events
+        privacy = journal.policy
+        reader = ConversationReader(api.context, journal: journal)
+        self.files = files
+        let registry = api.context.registry
+        messages = registry.counter(
+            "amas_conversation_token_messages_total", help: "Messages of conversation tokens that this node accepted.")
+        refusals = registry.counters(
+            "amas_conversation_token_refusals_total", help: "Messages beyond a limit of their conversation token.",
+            labels: [.known("limit", ["queue", "rate", "size", "spent"])])
+        responses = registry.counters(
+            "amas_chat_streams_total", help: "Replies that this node began to stream to chat clients.",
+            labels: [.known("protocol", [AGUIEncoder.name, AISDKEncoder.name])])
+    }
+
+    package var tokenHandlers: [TokenHandler] {
+        Self.operations.map { name, operation in
+            TokenHandler(name) { [self] call throws(Problem) in
+                try await Problem.reporting { try await operation(PublicConversation(call, self)) }
+            }
+        }
+    }
+
+    package var schemas: [NamedSchema] { Schemas.chat }
+    package var exposedHeaders: [String] { [Self.aiSDKHeader] }
+    package var parameters: [ParameterDescription] {
+        [.init("chat_id", "Ignored: the token names the conversation.", Schemas.filled)]
+    }
+
+    package var routes: [Route] {
+        let reply = Route.Response(200, "The reply from its start, as server-sent events.")
+        let page = Route.Response(200, "The messages, oldest first.", schema: "ChatMessages")
+        let range = [
+            QueryParameter("turns", "Maximum number of turns.", Schemas.whole(Self.requestedTurns)),
+            QueryParameter("before", "Only turns before that of the message with this ID.", Schemas.filled),
+        ]
+        return [
+            route(
+                .post, "ai-sdk", "send_ai_sdk_chat",
+                "Send a message or decisions, and get an AI SDK UI message stream.",
+                body: .json(schema: "AISDKRequest", isOptional: false), [reply]),
+            route(
+                .get, "ai-sdk/{chat_id}/stream", "resume_ai_sdk_chat",
+                "Get the newest reply as an AI SDK UI message stream.",
+                [reply, .init(204, "There is no public turn.")]),
+            route(
+                .get, "ai-sdk/messages", "list_ai_sdk_messages", "Get the public turns as AI SDK messages.",
+                query: range,
+                [page]),
+            route(
+                .post, "ag-ui", "run_ag_ui_chat", "Send a message or decisions, or reconnect, and get AG-UI events.",
+                body: .json(schema: "AGUIRequest", isOptional: false), [reply]),
+            route(
+                .get, "ag-ui/messages", "list_ag_ui_messages", "Get the public turns as AG-UI messages.", query: range,
+                [page]),
+            route(
+                .post, "stop", "stop_chat", "Cancel the unfinished turns that were sent with tokens.",
+                [.init(204, "They are cancelled.")]),
+        ]
+    }
+
+    private func route(
+        _ method: HTTPRequest.Method, _ path: String, _ operation: String, _ summary: String,
+        query: [QueryParameter] = [], body: Route.Body = .none, _ responses: [Route.Response]
+    ) -> Route {
+        Route(
+            method: method, path: "/api/v1/chat/\(path)", access: .needs(.executeTasks),
+            traits: RouteTraits(log: .failures, isConfidential: true), operation: operation,
+            summary: "\(summary) Needs a conversation token.", query: query, body: body,
+            responses: responses + [
+                .init(404, "The credential or an ID names no conversation or turn.", schema: "Problem")
+            ]
+        ) { _ throws(Problem) in
+            throw Problem(
+                .notFound, "this credential names no conversation; use a token of POST /api/v1/auth/conversation-tokens"
+            )
+        }
+    }
+}
+
+extension Schemas {
+    private static let chatMessages = list(of: ["type": "object"])
+
+    fileprivate static let chat: [NamedSchema] = [
+        ("AISDKRequest", object(["messages": chatMessages], required: ["messages"])),
+        (
+            "AGUIRequest",
+            object(
+                ["threadId": string, "runId": string, "messages": chatMessages, "resume": anything],
+                required: ["threadId", "runId", "messages"])
+        ),
+        ("ChatMessages", record(["messages": chatMessages])),
+    ]
+}

@@ -1,0 +1,130 @@
+import APICore
+import APISupport
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import Orchestration
+import Telemetry
+
+/// The routes of the chat protocols. Each takes its connection first, so that a refused request has changed nothing.
+extension PublicConversation {
+    func sendWithAISDK() async throws(Problem) -> Answer {
+        let request = try ChatRequest(aiSDK: call, limits)
+        let place = try routes.events.sockets.openStream(for: call.caller)
+        try await decide(request.decisions)
+        let reply = try await reply(to: turn(for: request))
+        return stream(reply, with: AISDKEncoder(continuesMessage: !request.later.isEmpty), place).markedForAISDK()
+    }
+
+    /// It also sends a reply that has finished, because the client may have only its start.
+    func resumeWithAISDK() async throws(Problem) -> Answer {
+        let place = try routes.events.sockets.openStream(for: call.caller)
+        guard let key = try await turns(before: chatEnd, limit: 1).first?.key else { return Answer(status: 204) }
+        return stream(try await reply(to: key), with: AISDKEncoder(continuesMessage: false), place).markedForAISDK()
+    }
+
+    func runWithAGUI() async throws(Problem) -> Answer {
+        let request = try ChatRequest(agUI: call, limits)
+        guard let thread = request.body["threadId"]?.stringValue else { throw .invalid("threadId", "must be a string") }
+        guard let run = request.body["runId"]?.stringValue else { throw .invalid("runId", "must be a string") }
+        var encoder = AGUIEncoder(
+            threadID: thread, runID: run, hasProtocolVersion: request.body["protocolVersion"]?.stringValue != nil,
+            earlier: request.earlier, needsSnapshot: !request.later.isEmpty)
+        let place = try routes.events.sockets.openStream(for: call.caller)
+        try await decide(request.decisions)
+        guard request.earlier.isEmpty else {
+            return stream(try await reply(to: turn(for: request)), with: encoder, place)
+        }
+        // A run without a user message is that of a page that has just loaded.
+        var exchanges = try await exchanges(before: chatEnd, limit: ChatRoutes.defaultTurns)
+        guard let last = exchanges.popLast() else {
+            var empty = Reply(taskID: "")
+            empty.finish(as: .completed, result: nil)
+            return stream(empty, with: encoder, place)
+        }
+        encoder.earlier = exchanges.flatMap(AGUIEncoder.messages) + AGUIEncoder.messages(of: last).prefix(1)
+        encoder.needsSnapshot = true
+        return stream(last.reply, with: encoder, place)
+    }
+
+    func listMessages<Encoder: ChatEncoder>(with _: Encoder.Type) async throws(Problem) -> Answer {
+        let limit = try call.number("turns", in: ChatRoutes.requestedTurns) ?? ChatRoutes.defaultTurns
+        let place = try routes.events.sockets.openStream(for: call.caller)
+        defer { withExtendedLifetime(place) {} }
+        var end = chatEnd
+        if let before = call.query["before"] { end = UInt64(try await turn(ChatID(before)?.task ?? "").record.number) }
+        return try await Problem.offLoop { [end] in
+            let messages = try await exchanges(before: end, limit: limit).flatMap(Encoder.messages)
+            return .json(JSONValue(members: ["messages": .array(messages)]).written())
+        }
+    }
+
+    func stopAll() async throws(Problem) -> Answer {
+        // The newest first, so that no queued turn starts.
+        for turn in cluster.state.openPublicTurns(of: token).reversed() where turn.isFromToken { try await stop(turn) }
+        return Answer(status: 204)
+    }
+
+    /// Leaves out the application's turns at the end of the queue, because a client follows only the last reply.
+    private var chatEnd: UInt64 {
+        let state = cluster.state
+        // The numbers of its turns change when it is loaded.
+        guard state.conversation(named: name, tenant: token.tenant)?.hasLoad == false else { return .max }
+        let queued = state.openPublicTurns(of: token).dropFirst()
+        return queued.reversed().prefix { !$0.isFromToken }.last.map { UInt64($0.number) } ?? .max
+    }
+
+    private func stream<Encoder: ChatEncoder>(_ first: Reply, with encoder: Encoder, _ place: SocketGate.Place)
+        -> Answer
+    {
+        routes.responses.with(Encoder.name).increment()
+        var answer = Answer.stream(type: "text/event-stream") { write in
+            defer { withExtendedLifetime(place) {} }
+            var progress = ReplyProgress()
+            var lastWrite = ContinuousClock.now
+            try await write(Self.bytes(of: encoder.start(first)))
+            let last = try await follow(first) { reply in
+                let events = progress.advance(to: reply).flatMap { encoder.events(for: $0, in: reply) }
+                guard !events.isEmpty || .now - lastWrite >= EventRoutes.streamHeartbeat else { return }
+                lastWrite = .now
+                try await write(events.isEmpty ? ServerSentEvent.heartbeat : Self.bytes(of: events))
+            }
+            try await write(Self.bytes(of: encoder.end(last)) + Encoder.trailer)
+        }
+        answer.isForListener = true
+        return answer
+    }
+
+    /// Returns a reply that is still running if this node or the token cannot go on.
+    private func follow(_ first: Reply, send: (Reply) async throws -> Void) async throws -> Reply {
+        try await send(first)
+        guard first.status == .running, let key = TaskKey(tenant: token.tenant, id: first.taskID) else { return first }
+        let deadline = ContinuousClock.now + .seconds(limits.streamSeconds - 2 * limits.streamHeartbeatSeconds)
+        var reply = first
+        do {
+            try await streams.follow(key, from: first.cursor, as: call.caller, at: call.origin.address) { page in
+                guard ContinuousClock.now < deadline, context.access.current(call.caller) != nil else { return false }
+                try await rejectApprovals(before: key)
+                try await add(page, of: key, to: &reply)
+                try await send(reply)
+                return reply.status == .running
+            }
+        } catch is Problem {
+            // The client reconnects, and gets the problem as a response.
+        }
+        return reply
+    }
+
+    private static func bytes(of events: [JSONValue]) -> [UInt8] {
+        events.flatMap { ServerSentEvent.event(id: nil, data: $0.written()) }
+    }
+}
+
+extension Answer {
+    fileprivate func markedForAISDK() -> Answer {
+        var answer = self
+        if let name = HTTPField.Name(ChatRoutes.aiSDKHeader) { answer.headers[name] = "v1" }
+        return answer
+    }
+}

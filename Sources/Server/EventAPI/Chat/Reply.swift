@@ -1,0 +1,177 @@
+import ClusterState
+import JSON
+
+/// An open request that the holder of a token may decide.
+struct PublicApproval: Sendable {
+    let request: String
+    let subject: String
+    let details: JSONValue
+
+    /// The adapters put a tool's name and arguments into the details. Other requests appear as the tool `approval`.
+    var call: (name: String, arguments: JSONValue) {
+        if let name = details["tool"]?.stringValue, let arguments = details["arguments"] { return (name, arguments) }
+        return ("approval", ["subject": .string(subject), "details": details])
+    }
+}
+
+/// What the public sees of a turn's reply. Both chat protocols encode this.
+struct Reply: Sendable {
+    struct Tool: Sendable {
+        enum State: Sendable {
+            case running
+            case finished(JSONValue)
+            case failed
+            case awaiting(PublicApproval)
+        }
+
+        let name: String
+        let arguments: JSONValue
+        var state: State
+
+        var isRunning: Bool { if case .running = state { true } else { false } }
+    }
+
+    enum Part: Sendable {
+        case text(String)
+        case tool(Tool)
+        case data(JSONValue)
+
+        var isText: Bool { if case .text = self { true } else { false } }
+        var tool: Tool? { if case .tool(let tool) = self { tool } else { nil } }
+    }
+
+    /// The raw values are sent to clients.
+    enum Status: String, Sendable {
+        case running, completed, failed, cancelled
+        case waitingApproval = "waiting_approval"
+    }
+
+    static let failure = "The reply failed."
+    static let toolFailure = "The tool call did not finish."
+    static let interruption = "The connection ended before the reply. Reconnect to get the rest."
+
+    let taskID: String
+    private(set) var parts: [Part] = []
+    private(set) var status = Status.running
+    /// Changes when something is taken back. Otherwise parts are added, the last text grows, and tools finish.
+    private(set) var edition = 0
+    private(set) var cursor = StreamCursor()
+    private(set) var byteCount = 0
+    private var entries: [StreamEntry] = []
+    private var isTruncated = false
+    /// Their places in `parts`, by the ID that the agent has given them.
+    private var runningTools: [String: Int] = [:]
+
+    init(taskID: String) {
+        self.taskID = taskID
+    }
+
+    var hasText: Bool { parts.contains(where: \.isText) }
+    var hasRunningTools: Bool { !runningTools.isEmpty }
+
+    func id(ofPart index: Int) -> String { ChatID(task: taskID, detail: String(index)).text }
+    func id(of approval: PublicApproval) -> String { ChatID(task: taskID, detail: approval.request).text }
+
+    mutating func add(_ page: StreamPage) {
+        cursor = page.cursor
+        var hasLostEntries = page.reset != nil
+        if hasLostEntries {
+            entries = []
+            isTruncated = page.reset == .truncated
+        }
+        for entry in page.entries {
+            if let value = entry.value {
+                entries.append(entry)
+                byteCount += value.count
+                if !hasLostEntries { add(item: value) }
+            } else {
+                let count = entries.count
+                entries.removeAll { $0.part == entry.part }
+                if entries.count < count { hasLostEntries = true }
+            }
+        }
+        guard hasLostEntries else { return }
+        edition += 1
+        parts = isTruncated ? [.text("…")] : []
+        runningTools = [:]
+        for value in entries.compactMap(\.value) { add(item: value) }
+    }
+
+    private mutating func add(item json: ArraySlice<UInt8>) {
+        guard let item = JSONValue.read(Array(json)) else { return }
+        switch ToolItem(item) {
+        case .call(let id, let name, let arguments):
+            runningTools[id] = parts.count
+            parts.append(.tool(Tool(name: name, arguments: arguments ?? [:], state: .running)))
+        case .result(let id, let value, let hasFailed):
+            guard let index = runningTools.removeValue(forKey: id) else { return }
+            finishTool(at: index, as: hasFailed ? .failed : .finished(value ?? .null))
+        case nil: add(value: item)
+        }
+    }
+
+    private mutating func add(value: JSONValue) {
+        guard let piece = value.stringValue else { return parts.append(.data(value)) }
+        guard !piece.isEmpty else { return }
+        guard case .text(var text)? = parts.last else { return parts.append(.text(piece)) }
+        // Without the array's reference, the text grows in place.
+        parts.removeLast()
+        text += piece
+        parts.append(.text(text))
+    }
+
+    private mutating func finishTool(at index: Int, as state: Tool.State) {
+        guard var tool = parts[index].tool, tool.isRunning else { return }
+        tool.state = state
+        parts[index] = .tool(tool)
+    }
+
+    /// Leaves out unfinished tools, because the AI SDK sends no decision while it waits for one.
+    mutating func pause(for approvals: [PublicApproval]) {
+        let count = parts.count
+        parts.removeAll { $0.tool?.isRunning == true }
+        if parts.count < count { edition += 1 }
+        parts += approvals.map { .tool(Tool(name: $0.call.name, arguments: $0.call.arguments, state: .awaiting($0))) }
+        status = .waitingApproval
+    }
+
+    /// - Parameter result: JSON to add to the reply.
+    mutating func finish(as end: TaskStatus, result: [UInt8]?) {
+        for index in parts.indices { finishTool(at: index, as: .failed) }
+        if let result, let value = JSONValue.read(result), value != .null {
+            byteCount += result.count
+            add(value: value)
+        }
+        status = end == .completed ? .completed : end == .cancelled ? .cancelled : .failed
+    }
+}
+
+/// A public turn with its message.
+struct Exchange: Sendable {
+    let text: String
+    let sender: String
+    let reply: Reply
+
+    var messageID: String { ChatID(task: reply.taskID, detail: ChatID.message).text }
+}
+
+/// `TASK` or `TASK:DETAIL`: the ID of a message, a part or an approval. A client returns it, and so names the turn.
+struct ChatID: Sendable {
+    static let message = "message"
+
+    let task: String
+    let detail: String
+
+    var text: String { "\(task):\(detail)" }
+}
+
+extension ChatID {
+    /// Nil for an ID that the client has created.
+    init?(_ text: String?) {
+        guard let text, text.hasPrefix("task_") else { return nil }
+        let task = text.utf8.prefix { $0 != UInt8(ascii: ":") }
+        self.init(
+            task: String(decoding: task, as: UTF8.self),
+            detail: String(decoding: text.utf8.dropFirst(task.count + 1), as: UTF8.self))
+    }
+}

@@ -1,0 +1,93 @@
+public import ClusterState
+import Postgres
+import Secrets
+import SwiftProtobuf
+
+/// Which conversations a list has. It means the same in Swift and in SQL.
+public struct ConversationFilter: Sendable {
+    public let tenant: String
+    public var agent: String?
+    /// Nil for all owners.
+    public var owners: TeamScope?
+
+    public init(tenant: String) { self.tenant = tenant }
+
+    public func includes(_ name: ConversationName) -> Bool {
+        agent.map { $0.utf8.elementsEqual(name.agent.utf8) } != false && owners?.contains(name.ownership) != false
+    }
+
+    fileprivate func conditions(_ sql: inout BoundSQL) -> [String] {
+        var conditions = ["NOT is_deleted", "tenant = \(sql.bind(.text(tenant.storable)))"]
+        if let agent { conditions.append("agent = \(sql.bind(.text(agent.storable)))") }
+        if let owners {
+            let own = "owner_user = \(sql.bind(.text(owners.user.storable))) AND owner_team = ''"
+            let teams = owners.teams.isEmpty ? "false" : "owner_team = ANY (\(sql.bind(.textArray(owners.teams))))"
+            conditions.append("(\(own) OR owner_user = '' AND \(teams))")
+        }
+        return conditions
+    }
+}
+
+extension ConversationStore {
+    public struct Listed: Sendable {
+        public let position: ConversationPosition
+        /// Without the state. It has no head if that cannot be decrypted.
+        public fileprivate(set) var archived = ArchivedConversation()
+        fileprivate let expiresAt: UInt64
+    }
+
+    /// The most recently active first.
+    public func list(
+        _ filter: ConversationFilter, from start: ConversationPosition?, limit: Int, in state: ClusterState
+    ) async throws -> [Listed] {
+        var sql = BoundSQL()
+        var conditions = filter.conditions(&sql)
+        if let start {
+            let place = [start.revision, start.incarnation].map { sql.bind(.unsigned($0)) }
+            conditions.append("(revision, incarnation) <= (\(place[0]), \(place[1]))")
+        }
+        return try await heads(conditions, order: "revision DESC, incarnation DESC", limit: limit, sql, in: state)
+    }
+
+    /// Those whose idle period had ended by a cluster time, according to their copies.
+    public func expired(by time: UInt64, after last: Listed?, limit: Int, in state: ClusterState) async throws
+        -> [Listed]
+    {
+        var sql = BoundSQL()
+        let bounds: [String] = [time, last?.expiresAt ?? 0, last?.archived.incarnation ?? 0].map {
+            sql.bind(.unsigned($0))
+        }
+        let conditions = [
+            "expires_at > 0", "expires_at <= \(bounds[0])", "(expires_at, incarnation) > (\(bounds[1]), \(bounds[2]))",
+        ]
+        return try await heads(conditions, order: "expires_at, incarnation", limit: limit, sql, in: state)
+    }
+
+    private func heads(
+        _ conditions: [String], order: String, limit: Int, _ sql: BoundSQL, in state: ClusterState
+    ) async throws -> [Listed] {
+        // The best index depends on how many conversations an agent or an owner has.
+        let planning = PostgresStatement("SELECT set_config('plan_cache_mode', 'force_custom_plan', true)")
+        let statement = PostgresStatement(
+            """
+            SELECT c.name_digest, c.incarnation, c.mark, c.revision, c.expires_at, 0 AS kind, 0 AS number, r.*
+            FROM (
+                SELECT * FROM conversations WHERE \(conditions.joined(separator: " AND ")) ORDER BY \(order) LIMIT \(limit)
+            ) c LEFT JOIN LATERAL (
+                SELECT key_id, data FROM conversation_rows WHERE name_digest = c.name_digest
+                    AND incarnation = c.incarnation AND kind = \(ConversationRow.Kind.head.rawValue) LIMIT 1
+            ) r ON true ORDER BY \(order)
+            """, sql.values)
+        let result = try await read([planning, statement], in: state)[1]
+        let values = try await result.decoded(ConversationRow.decode).opened(with: vault)
+        return try zip(result, values).map { row, value in
+            let position = ConversationPosition(
+                revision: try row.unsigned("revision"), incarnation: try row.unsigned("incarnation"))
+            var listed = Listed(position: position, expiresAt: try row.unsigned("expires_at"))
+            listed.archived.mark = try row.unsigned("mark")
+            listed.archived.incarnation = position.incarnation
+            if let head: ConversationRecord = try? value.decoded(), head.hasName { listed.archived.head = head }
+            return listed
+        }
+    }
+}

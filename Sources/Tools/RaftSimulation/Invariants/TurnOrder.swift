@@ -1,0 +1,74 @@
+import ClusterState
+import Raft
+import SwiftProtobuf
+
+/// The turns of a conversation end once and in the order of their acceptance. Each starts from the state of the one
+/// before, unless the owner has accepted a loss. A token sends no more than it may, and nothing after its end.
+struct TurnOrder {
+    private struct Conversation {
+        var openTurns: [String] = []
+        var lastTurn: String?
+        /// Nil after a loss was accepted.
+        var state: Payload? = TurnOrder.emptyState
+        /// The messages that each token has left.
+        var tokens: [UInt64: UInt32] = [:]
+    }
+
+    static let emptyState = Payload(bytes: "empty".utf8)
+    static let messagesPerToken: UInt32 = 2
+
+    private var conversations: [String: Conversation] = [:]
+    private var keysByTask: [String: String] = [:]
+    /// Tasks of the conversation that was deleted last.
+    private(set) var lastErasedTurns: [String] = []
+
+    var hasOpenTurns: Bool { conversations.values.contains { !$0.openTurns.isEmpty } }
+
+    /// - Returns: what the entry has shown, if anything.
+    mutating func check(_ entry: Entry, _ applied: Applied) throws(Violation) -> Marks.Mark? {
+        defer {
+            for event in applied.events where event.kind == .taskFailed {
+                guard let key = keysByTask[event.record.taskID] else { continue }
+                conversations[key]?.openTurns.removeAll { $0 == event.record.taskID }
+            }
+        }
+        guard entry.kind == .command, !applied.isDuplicate,
+            let command = try? Command(decoding: Envelope(decoding: entry.data))
+        else { return nil }
+        func require(_ holds: Bool, _ text: String) throws(Violation) {
+            if !holds { throw Violation("TurnOrder", "\(text) at \(applied.index)") }
+        }
+        switch (command.body, applied.outcome) {
+        case (.submitTask(let task), .task) where task.hasTurn:
+            let key = task.turn.name.key
+            try require(keysByTask.updateValue(key, forKey: task.taskID) == nil, "a message has two turns")
+            conversations[key, default: Conversation()].openTurns.append(task.taskID)
+            guard task.turn.token != 0 else { return nil }
+            try require(conversations[key]?.tokens[task.turn.token] ?? 0 > 0, "an ended or spent token sends")
+            conversations[key]?.tokens[task.turn.token]? -= 1
+            return .tokenUsed
+        case (.jobReported(let job), .task):
+            let key = keysByTask[job.report.taskID] ?? ""
+            var conversation = conversations[key] ?? Conversation()
+            try require(conversation.openTurns.first == job.report.taskID, "a turn commits twice or out of order")
+            try require(
+                conversation.state.map { $0 == job.conversation.items[0] } ?? true, "a turn starts from an older state")
+            conversation.lastTurn = conversation.openTurns.removeFirst()
+            conversation.state = job.conversation.state
+            conversations[key] = conversation
+            return .turnCommitted
+        case (.conversationDeleted(let deletion), .done):
+            lastErasedTurns = conversations.removeValue(forKey: deletion.name.key)?.lastTurn.map { [$0] } ?? []
+            return .conversationDeleted
+        case (.conversationLossAccepted(let acceptance), .done):
+            conversations[acceptance.name.key, default: Conversation()].state = nil
+            return .conversationLossAccepted
+        case (.conversationLoaded, .done): return .conversationLoaded
+        case (.conversationTokenCreated(let token), .done(let id)):
+            conversations[token.spec.name.key, default: Conversation()].tokens[id] = Self.messagesPerToken
+        case (.conversationTokensEnded(let end), .done): conversations[end.name.key]?.tokens = [:]
+        default: break
+        }
+        return nil
+    }
+}

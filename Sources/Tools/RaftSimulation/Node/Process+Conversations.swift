@@ -1,0 +1,120 @@
+import ClusterState
+import FoundationEssentials
+import Raft
+import SwiftProtobuf
+
+// Every process sends messages to the same few conversations and runs their turns. The leader moves idle ones to a
+// database that sometimes loses writes, and back.
+extension Process {
+    private static let agent = "chat"
+    private static let owner = "owner"
+    private static let tenant = "default"
+
+    func actForConversations() {
+        guard machine.machineVersion >= ClusterState.conversationsSince, proposals.pending.isEmpty,
+            raft.lastLog.index.rawValue < machine.index.rawValue + 16
+        else { return }
+        guard machine.agent(tenant: Self.tenant, id: Self.agent) != nil else { return propose(definition, for: nil) }
+        var commands = machine.leasedJobs.prefix(2).compactMap {
+            report(on: $0.task.key, lease: $0.record.lease.sha256)
+        }
+        if machine.jobCounts(tenant: Self.tenant, queue: Workload.queue).waiting > 0 {
+            var claim = claim
+            claim.supportsConversations = true
+            commands.append(.jobsClaimed(claim))
+        }
+        if world.isDisturbed, world.random.workload.chance(perMille: 300 / world.nodes.count) {
+            commands.append(clientCommand())
+        }
+        if raft.standing.role == .leader {
+            disturbDatabase()
+            if let command = world.conversationDatabase.serve(machine) { commands.append(command) }
+        }
+        for command in commands where isAlive { propose(command, for: nil) }
+    }
+
+    private func disturbDatabase() {
+        guard world.isDisturbed else { return }
+        if world.random.workload.chance(perMille: 50) { world.conversationDatabase.replicate() }
+        if world.random.workload.chance(perMille: 20) { world.conversationDatabase.failOver() }
+    }
+
+    private var definition: Command.OneOf_Body {
+        var command = AgentDefined()
+        command.agentID = Self.agent
+        command.requestedBy = Self.owner
+        command.spec.name = Self.agent
+        command.spec.taskTypes = [Self.agent]
+        command.spec.queue = Workload.queue
+        command.spec.isConversation = true
+        return .agentDefined(command)
+    }
+
+    /// A turn makes its own ID the state, and appends the state that it has read to the history.
+    private func report(on task: TaskKey, lease: Data) -> Command.OneOf_Body? {
+        guard let conversation = machine.turn(of: task)?.conversation else { return nil }
+        var command = JobReported()
+        command.leaseSha256 = lease
+        command.report.taskID = task.id
+        command.report.outcomeCode = .completed
+        command.conversation.state = Payload(bytes: task.id.utf8)
+        command.conversation.items = [conversation.state.isEmpty ? TurnOrder.emptyState : conversation.state]
+        return .jobReported(command)
+    }
+
+    private func clientCommand() -> Command.OneOf_Body {
+        var name = ConversationName()
+        name.agent = Self.agent
+        name.key = world.random.workload.pick(["a", "b", "c"])
+        name.user = Self.owner
+        let known = machine.conversation(named: name, tenant: Self.tenant)
+        if let known, machine.isLost(known) {
+            var command = ConversationLossAccepted()
+            command.name = name
+            command.incarnation = known.incarnation
+            return .conversationLossAccepted(command)
+        }
+        switch world.random.workload.number(0...19) {
+        case 0: return .conversationDeleted(.with { $0.name = name })
+        case 1: return .conversationRequested(.with { $0.name = name })
+        case 2: return .conversationTokensEnded(.with { $0.name = name })
+        case 3: return .conversationTokenCreated(token(for: name))
+        case 4: return .tasksErased(.with { $0.taskIds = world.monitor.turnOrder.lastErasedTurns })
+        default: return .submitTask(message(to: name, isBusy: known?.queuedTurns.isEmpty == false))
+        }
+    }
+
+    private func token(for name: ConversationName) -> ConversationTokenCreated {
+        var command = ConversationTokenCreated()
+        command.seconds = 5
+        command.spec.name = name
+        command.spec.secretDigest = Data(count: 32)
+        command.spec.createdBy = Self.owner
+        command.spec.limits.budgetMicroUsd = 1
+        command.spec.limits.messages = TurnOrder.messagesPerToken
+        command.spec.limits.messagesPerMinute = 60
+        command.spec.limits.messageBytes = 100
+        command.spec.limits.queuedTurns = 2
+        command.spec.limits.connections = 1
+        return command
+    }
+
+    private func message(to name: ConversationName, isBusy: Bool) -> SubmitTask {
+        var step = PlanStep()
+        step.id = "s"
+        step.agent = Self.agent
+        step.queue = Workload.queue
+        var command = SubmitTask()
+        command.taskID = "\(Workload.executedPrefix)-turn-\(id)-\(world.now)"
+        command.spec.title = "t"
+        command.spec.taskType = Self.agent
+        command.spec.autoExecute = true
+        command.spec.isTurn = true
+        command.spec.steps = [step]
+        command.turn.name = name
+        command.turn.message = Payload(bytes: "1".utf8)
+        command.turn.ifBusyCode = isBusy ? .reject : .queue
+        command.turn.token = machine.conversationTokenIDs(of: name, tenant: Self.tenant).last ?? 0
+        return command
+    }
+}

@@ -1,0 +1,83 @@
+"""The example page, on another origin than the cluster."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from harness import NODES, eventually, is_listening
+from playwright.sync_api import expect
+
+EXAMPLES = Path(__file__).parents[3] / "docs/examples"
+GREETING = "Hello! How can I help <b>you</b>?"
+LOST = "Let me think about this for a very long time, and then for a little longer."
+REPLY = "Your order left our warehouse yesterday, and arrives on Monday."
+MILLISECONDS = 120_000
+
+
+@pytest.fixture
+def start(cluster):
+    with contextlib.ExitStack() as stack:
+
+        def run(example, nodes, *arguments):
+            variables = {"AMAS_URL": ",".join(map(cluster.node_url, nodes)), "AMAS_TOKEN": cluster.key}
+            process = subprocess.Popen(
+                [sys.executable, "-B", EXAMPLES / example, *arguments], env=os.environ | variables
+            )
+            stack.callback(process.wait)
+            stack.callback(process.kill)
+            return process
+
+        stack.callback(cluster.simulate, "groq")
+        yield run
+
+
+@contextlib.contextmanager
+def killed(cluster, node):
+    def has_recovered():
+        status = cluster.send("GET", "/api/v1/cluster", url=cluster.node_url(node)).require_success(node).json
+        return status["ready"] and all(member["status"] == "available" for member in status["members"])
+
+    cluster.stop(node, signal.SIGKILL)
+    try:
+        yield
+    finally:
+        cluster.script("start", node)
+        eventually(has_recovered, f"{node} to recover")
+
+
+def test_a_reply_survives_a_reload_and_the_death_of_its_worker_and_node(cluster, page, start, tmp_path):
+    def send(text):
+        page.get_by_label("Message").fill(text)
+        page.get_by_role("button", name="Send").click(timeout=MILLISECONDS)
+
+    stall = {"kind": "stall", "skip": 1, "first": 1, "after_chunks": 6}
+    cluster.simulate("groq", replies=[{"text": text} for text in (GREETING, LOST, REPLY, REPLY)], faults=[stall])
+    leader = cluster.leader()
+    others = [node for node in NODES if node != leader]
+    port = cluster.port + 82
+    worker = start("chat.py", others)
+    start("browser_chat.py", [leader, *others], str(port))
+    eventually(lambda: is_listening(port) and cluster.send("GET", "/api/v1/agents/chat").status == 200, "the example")
+    messages = page.locator("#messages p")
+    earlier = ["Hi", GREETING, "Where is my order?"]
+
+    page.goto(f"http://localhost:{port}/")
+    send("Hi")
+    send("Where is my order?")
+    expect(messages).to_contain_text([*earlier, "Let me"], timeout=MILLISECONDS)
+    page.reload()
+    expect(page.get_by_role("status")).to_have_text("Replying…", timeout=MILLISECONDS)
+    expect(messages).to_contain_text([*earlier, "Let me"], timeout=MILLISECONDS)
+    worker.kill()
+    with killed(cluster, leader):
+        start("chat.py", others)
+        expect(page.get_by_role("button", name="Send")).to_be_enabled(timeout=MILLISECONDS)
+        expect(messages).to_have_text([*earlier, REPLY])
+        page.screenshot(path=tmp_path / "chat.png")
+    (conversation,) = cluster.api("GET", "/conversations?agent=chat")["conversations"]
+    assert (conversation["turns"], conversation["history_length"]) == (2, 4)
+    cluster.api("DELETE", f"/agents/chat/conversations/{conversation['key']}")

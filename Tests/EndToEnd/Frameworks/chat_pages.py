@@ -1,0 +1,173 @@
+"""Clients of the two chat protocols. They check every event and message against the protocol's Python models."""
+
+import json
+
+from ag_ui import core
+from harness import unique
+from pydantic import TypeAdapter
+from pydantic_ai.ui.vercel_ai import request_types, response_types
+from token_holder import events_of
+
+CHUNKS = {model.model_fields["type"].default: model for model in response_types.BaseChunk.__subclasses__()}
+CHUNKS["data-item"] = response_types.DataChunk
+EVENT = TypeAdapter(core.Event)
+
+
+class Page:
+    """`shown` has the texts, and a (name, arguments, result) for each tool call. `status` is that of the last reply."""
+
+    def __init__(self, holder):
+        self.holder = holder
+        self.messages = []
+        self.status = None
+        self.events = iter(())
+        self.open_texts = {}
+
+    def read(self, until=None):
+        """Reads to the end of the response, or until it shows this last."""
+        for event in self.events:
+            self.apply(event)
+            if until is not None and self.shown[-1:] == [until]:
+                return self
+        assert until is None and not self.open_texts
+        return self
+
+    def connect(self, method, path, body=None):
+        response = self.holder.open(method, path, body)
+        self.status = None
+        self.open_texts = {}
+        self.events = iter(()) if response.status == 204 else events_of(response)
+        return self
+
+
+class AISDKPage(Page):
+    def send(self, text):
+        self.messages.append({"id": unique("message"), "role": "user", "parts": [{"type": "text", "text": text}]})
+        return self.post()
+
+    def post(self):
+        body = {"id": "chat", "trigger": "submit-message", "messages": self.messages}
+        request_types.SubmitMessage.model_validate(body)
+        return self.connect("POST", "/chat/ai-sdk", body)
+
+    def load(self):
+        self.messages = self.holder.get("/chat/ai-sdk/messages")["messages"]
+        for message in self.messages:
+            request_types.UIMessage.model_validate(message)
+        self.messages = self.messages[:-1]
+        return self.connect("GET", "/chat/ai-sdk/chat/stream")
+
+    def decide(self, approved):
+        for part in self.messages[-1]["parts"]:
+            if part.get("state") == "approval-requested":
+                part["state"] = "approval-responded"
+                part["approval"] |= {"approved": approved, "reason": "no"}
+        return self.post()
+
+    def apply(self, chunk):
+        # The Python models do not have this one yet.
+        if chunk != {"type": "reset-step"}:
+            CHUNKS[chunk["type"]].model_validate(chunk)
+        parts = self.messages[-1]["parts"]
+        tool = {part.get("toolCallId"): part for part in parts}.get(chunk.get("toolCallId"))
+        match chunk["type"]:
+            case "start" if chunk["messageId"] != self.messages[-1]["id"]:
+                self.messages.append({"id": chunk["messageId"], "role": "assistant", "parts": []})
+            case "reset-step":
+                parts.clear()
+            case "text-start":
+                parts.append(self.open_texts.setdefault(chunk["id"], {"type": "text", "text": ""}))
+            case "text-delta":
+                self.open_texts[chunk["id"]]["text"] += chunk["delta"]
+            case "text-end":
+                del self.open_texts[chunk["id"]]
+            case "tool-input-available":
+                call = {"toolCallId": chunk["toolCallId"], "input": chunk["input"]}
+                parts.append({"type": f"tool-{chunk['toolName']}", "state": "input-available", **call})
+            case "tool-output-available":
+                tool.update(state="output-available", output=chunk["output"])
+            case "tool-output-error":
+                tool.update(state="output-error", errorText=chunk["errorText"])
+            case "tool-approval-request":
+                tool.update(state="approval-requested", approval={"id": chunk["approvalId"]})
+            case "finish":
+                self.status = "completed" if chunk["finishReason"] == "stop" else "waiting"
+            case "abort":
+                self.status = "cancelled"
+            case "error":
+                self.status = chunk["errorText"]
+
+    @property
+    def shown(self):
+        shown = []
+        for part in (part for message in self.messages for part in message["parts"]):
+            if "text" in part:
+                shown.append(part["text"])
+            elif "toolCallId" in part:
+                shown.append(
+                    (part["type"].removeprefix("tool-"), part["input"], part.get("errorText", part.get("output")))
+                )
+        return shown
+
+
+class AGUIPage(Page):
+    def send(self, text):
+        self.messages.append({"id": unique("message"), "role": "user", "content": text})
+        return self.post()
+
+    def post(self, **fields):
+        body = {"threadId": "chat", "runId": unique("run"), "protocolVersion": "1.0", "messages": self.messages}
+        core.RunAgentInput.model_validate(body | fields)
+        return self.connect("POST", "/chat/ag-ui", body | fields)
+
+    def load(self):
+        return self.post()
+
+    def decide(self, approved):
+        answer = {"status": "resolved", "payload": {"approved": approved, "reason": "no"}}
+        return self.post(resume=[{"interruptId": each["id"], **answer} for each in self.interrupts])
+
+    def apply(self, event):
+        assert not EVENT.validate_python(event).model_extra
+        assert self.status == (None if event["type"] == "RUN_STARTED" else "running")
+        match event["type"]:
+            case "RUN_STARTED":
+                self.status = "running"
+            case "MESSAGES_SNAPSHOT":
+                assert not self.open_texts
+                self.messages = event["messages"]
+            case "TEXT_MESSAGE_START":
+                message = {"id": event["messageId"], "role": "assistant", "content": ""}
+                self.messages.append(self.open_texts.setdefault(event["messageId"], message))
+            case "TEXT_MESSAGE_CONTENT":
+                self.open_texts[event["messageId"]]["content"] += event["delta"]
+            case "TEXT_MESSAGE_END":
+                del self.open_texts[event["messageId"]]
+            case "TOOL_CALL_START":
+                function = {"name": event["toolCallName"], "arguments": ""}
+                call = {"id": event["toolCallId"], "type": "function", "function": function}
+                self.messages.append({"id": event["parentMessageId"], "role": "assistant", "toolCalls": [call]})
+            case "TOOL_CALL_ARGS":
+                self.messages[-1]["toolCalls"][0]["function"]["arguments"] += event["delta"]
+            case "TOOL_CALL_RESULT":
+                result = {"toolCallId": event["toolCallId"], "content": event["content"]}
+                self.messages.append({"id": event["messageId"], "role": "tool", **result})
+            case "RUN_FINISHED":
+                outcome = event["outcome"]
+                self.interrupts = outcome.get("interrupts")
+                self.status = {"success": "completed", "interrupt": "waiting"}.get(outcome["type"], outcome["type"])
+            case "RUN_ERROR":
+                self.status = event["message"]
+
+    @property
+    def shown(self):
+        results = {each["toolCallId"]: each["content"] for each in self.messages if each["role"] == "tool"}
+        shown = []
+        for message in self.messages:
+            for call in message.get("toolCalls", []):
+                result = results.get(call["id"])
+                arguments = json.loads(call["function"]["arguments"] or "null")
+                shown.append((call["function"]["name"], arguments, None if result == "null" else result))
+            if message["role"] != "tool" and "content" in message:
+                shown.append(message["content"])
+        return shown

@@ -1,0 +1,121 @@
+"""Measures an early and a late turn, and the cost of conversations that only PostgreSQL has."""
+
+import contextlib
+import os
+import random
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+import amas
+from harness import NODES, Cluster, Failure, eventually, log, print_figure, running_cluster
+from harness.archive import settle
+from options import arguments
+from small_task import metric, node_usage
+
+EARLY_TURN = 5
+LATE_TURN = 5_000
+COLD_WORKERS = 21
+IDLE_TURNS = 2
+IDLE_SAMPLES = 100
+QUEUED_TURNS = 200
+DEFAULT_RETAINED_BYTES = 96 << 20
+
+
+@contextlib.contextmanager
+def new_worker(cluster: Cluster, client: amas.Client) -> Iterator[None]:
+    """Starts a worker process that has served only another conversation."""
+    environment = {**os.environ, "AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
+    command = [sys.executable, "-B", str(Path(__file__).with_name("support_worker.py"))]
+    with subprocess.Popen(command, env=environment) as process:
+        try:
+            eventually(lambda: cluster.api("GET", "/agents/support"), "the agent", ignoring=(Failure,))
+            fill(client, "other", 3)
+            yield
+        finally:
+            process.terminate()
+
+
+def fill(client: amas.Client, key: str, turns: int) -> None:
+    chat = client.conversation("support", key)
+    for left in reversed(range(turns)):
+        task = chat.send("Where is my order?")
+        if left % QUEUED_TURNS == 0:
+            client.wait(task.id)
+
+
+def time_turn(client: amas.Client, key: str, number: int) -> float:
+    """Returns the milliseconds from the message to the result."""
+    start = time.perf_counter()
+    counted = client.conversation("support", key).ask("And the invoice?")
+    duration = 1_000 * (time.perf_counter() - start)
+    if counted != number:
+        raise Failure(f"the state of {key} has {counted} turns instead of {number}")
+    return duration
+
+
+def measure_length(cluster: Cluster, client: amas.Client, late_turn: int) -> None:
+    log(f"▸ a conversation of {late_turn} turns")
+    with new_worker(cluster, client):
+        fill(client, "long", late_turn - 1)
+        for sample in range(COLD_WORKERS):
+            fill(client, f"short{sample}", EARLY_TURN - 1)
+    early: list[float] = []
+    late: list[float] = []
+    for sample in range(COLD_WORKERS):
+        turns = [(early, f"short{sample}", EARLY_TURN), (late, "long", late_turn + sample)]
+        with new_worker(cluster, client):
+            for durations, key, number in turns if sample % 2 else reversed(turns):
+                durations.append(time_turn(client, key, number))
+    print_figure(f"conversations_turn_{EARLY_TURN}", statistics.median(early), "ms")
+    print_figure(f"conversations_turn_{late_turn}", statistics.median(late), "ms")
+    print_figure("conversations_late_to_early_turn", statistics.median(late) / statistics.median(early), "ratio")
+
+
+def evict_all(cluster: Cluster) -> None:
+    """Nodes then have no tombstone for most names, as after a million evictions."""
+    cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": 1, "tombstone_limit": 1})
+    eventually(lambda: metric(cluster, "amas_conversations") == 0, "the eviction")
+    cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": DEFAULT_RETAINED_BYTES})
+
+
+def print_memory(cluster: Cluster, name: str) -> None:
+    print_figure(f"conversations_node_memory_{name}", node_usage(cluster)[0] / len(NODES) / 1e6, "MB")
+
+
+def measure_idle(cluster: Cluster, client: amas.Client, count: int) -> None:
+    # Both readings of the memory follow the same number of turns.
+    for sample in range(IDLE_SAMPLES):
+        fill(client, f"original{sample}", IDLE_TURNS)
+    evict_all(cluster)
+    print_memory(cluster, "before")
+    log(f"▸ generating {count} idle conversations")
+    cluster.psql("-v", f"count={count}", "-f", str(Path(__file__).with_name("seed.sql")))
+    settle(cluster)
+    first, second = [], []
+    for number in random.Random(1).sample(range(1, count + 1), min(count, IDLE_SAMPLES)):
+        first.append(time_turn(client, f"idle{number}", IDLE_TURNS + 1))
+        second.append(time_turn(client, f"idle{number}", IDLE_TURNS + 2))
+    print_figure("conversations_idle_turn", statistics.median(first), "ms")
+    print_figure("conversations_active_turn", statistics.median(second), "ms")
+    print_figure("conversations_idle_turn_added", statistics.median(first) - statistics.median(second), "ms")
+    evict_all(cluster)
+    print_memory(cluster, f"with_{count}_idle")
+
+
+def main() -> None:
+    options = arguments("conversations").parse_args()
+    with running_cluster(options.amas, None, options.port) as cluster:
+        late_turn = max(2 * EARLY_TURN, min(LATE_TURN, options.conversations // 10))
+        measure_length(cluster, amas.Client(cluster.url, cluster.key), late_turn)
+    # A new cluster has no freed memory that could hide growth.
+    with running_cluster(options.amas, None, options.port) as cluster:
+        client = amas.Client(cluster.url, cluster.key)
+        with new_worker(cluster, client):
+            measure_idle(cluster, client, options.conversations)
+
+
+main()

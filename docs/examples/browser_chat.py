@@ -1,0 +1,44 @@
+"""A web server that gives each visitor a page and a token for their own conversation with chat.py.
+
+Start chat.py, and then:
+    AMAS_URL=... AMAS_TOKEN=... python browser_chat.py 3001
+
+The page calls the cluster itself, so browsers must be able to reach AMAS_URL.
+"""
+
+import json
+import os
+import re
+import secrets
+import sys
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import amas
+
+URLS = os.environ["AMAS_URL"].split(",")
+client = amas.Client(URLS)
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.respond(Path(__file__).with_suffix(".html").read_bytes(), {"Content-Type": "text/html; charset=utf-8"})
+
+    def do_POST(self) -> None:
+        # Each token has a budget of its own. A real application checks a login here, and limits how many a user gets.
+        known = re.search(r"\bvisitor=([0-9a-f]{32})", self.headers.get("Cookie", ""))
+        visitor = known[1] if known else secrets.token_hex(16)
+        token = client.conversation("chat", f"visitor:{visitor}").token(seconds=900, budget_usd=0.25)
+        headers = {"Content-Type": "application/json", "Set-Cookie": f"visitor={visitor}; HttpOnly; SameSite=Strict"}
+        self.respond(json.dumps({"token": token, "urls": URLS}).encode(), headers)
+
+    def respond(self, body: bytes, headers: dict[str, str]) -> None:
+        self.send_response(200)
+        for name, value in headers.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+
+if __name__ == "__main__":
+    ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
