@@ -3,12 +3,14 @@
 import asyncio
 import collections
 import contextlib
+import contextvars
 import copy
 import datetime
 import decimal
 import enum
+import types
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, make_dataclass
 
 import amas
 import pydantic
@@ -164,6 +166,78 @@ def test_a_parallel_checkpoint_cannot_change_a_value_of_an_earlier_turn(converse
     assert chat.ask("read") == 1
     for name in "argument", "method", "state":
         assert "read-only" in chat.send(name).error
+
+
+@pytest.mark.parametrize("path", ["class", "module", "variable"])
+def test_a_parallel_change_through_a_global_is_found(converse, path):
+    variable = contextvars.ContextVar("cart")
+    holder = type("Holder", (), {}) if path == "class" else types.ModuleType("holder")
+
+    async def agent(ctx):
+        holder.cart = ctx.state["cart"] = []
+        variable.set(holder.cart)
+        change = (lambda: variable.get().append(1)) if path == "variable" else (lambda: holder.cart.append(1))
+        await asyncio.gather(ctx.astep("change", change))
+
+    assert "read-only" in converse(agent).send("").error
+
+
+@pytest.mark.parametrize("is_model", [False, True])
+def test_a_rollback_keeps_the_fields_of_the_newer_version(converse, monkeypatch, caplog, is_model):
+    def deploy(*names):
+        if is_model:
+            kind = pydantic.create_model("Order", **dict.fromkeys(names, (int, 0)))
+        else:
+            kind = make_dataclass("Order", [(name, int, 0) for name in names])
+        kind.__module__ = __name__
+        monkeypatch.setitem(globals(), "Order", kind)
+
+    def agent(ctx):
+        if ctx.message == "create":
+            ctx.state["orders"] = {7: [Order(coupon=5)]}
+            ctx.history.append(Order(coupon=6))
+        orders = ctx.state["orders"][7]
+        if ctx.message == "change":
+            orders[0].count = 2
+            orders.insert(0, Order())
+            ctx.history.replace(ctx.history.last(1))
+        if ctx.message == "clear":
+            orders.clear()
+        return [list(vars(order).values()) for order in [*orders, *ctx.history]]
+
+    chat = converse(agent)
+    deploy("count", "coupon")
+    chat.ask("create")
+    deploy("count")
+    assert chat.ask("change") == [[0], [2], [0]]
+    deploy("count", "coupon")
+    assert chat.ask("read") == [[0, 0], [2, 5], [0, 6]]
+    assert "Order.coupon" not in caplog.text
+    deploy("count")
+    chat.ask("clear")
+    assert "Order.coupon" in caplog.text
+
+
+def test_a_validator_migrates_a_field_once(converse, monkeypatch):
+    class Renamed(pydantic.BaseModel):
+        joined: datetime.date
+
+        @pydantic.model_validator(mode="before")
+        @classmethod
+        def migrate(cls, stored):
+            return {"joined": stored["since"]} if "since" in stored else stored
+
+    def agent(ctx):
+        if ctx.turn == 1:
+            return ctx.state.update(customer=Customer(since="2020-01-01"))
+        ctx.state["customer"].joined += datetime.timedelta(days=1)
+        return ctx.state["customer"].joined.day
+
+    chat = converse(agent)
+    chat.ask("")
+    Renamed.__qualname__ = "Customer"
+    monkeypatch.setitem(globals(), "Customer", Renamed)
+    assert [chat.ask(""), chat.ask("")] == [2, 3]
 
 
 def test_a_replay_must_leave_the_same_state(converse):

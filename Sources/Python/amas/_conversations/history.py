@@ -13,8 +13,8 @@ from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.encoding import encode
 from ..client import HISTORY_PAGE_ITEMS
 from ..errors import Error, NonRetryableError
-from . import values
 from .state import check_writable
+from .unknown_fields import UnknownFields
 
 SUBJECT: str = "ctx.history"
 ITEM: str = "an item of ctx.history"
@@ -33,6 +33,7 @@ class History(Opaque, Sequence[Any]):
         self._stored: dict[int, bytes] = {}
         self._added: list[bytes] = []
         self._is_replaced: bool = False
+        self._unknown: UnknownFields = UnknownFields(ITEM)
 
     def __len__(self) -> int:
         return self._stored_length + len(self._added)
@@ -105,7 +106,7 @@ class History(Opaque, Sequence[Any]):
         check_writable(self._attempt, SUBJECT)
         if isinstance(items, str | bytes | dict):
             raise NonRetryableError(f"ctx.history needs a list of items here, not a {type(items).__name__}")
-        return [values.dump(item, ITEM) for item in items]
+        return [self._unknown.dump(item) for item in items]
 
     def _tail(self, count: int) -> range:
         if count < 0:
@@ -119,7 +120,7 @@ class History(Opaque, Sequence[Any]):
         self._download(self._missing(indexes))
         length = self._stored_length
         encoded = (self._stored[index] if index < length else self._added[index - length] for index in indexes)
-        return [values.load(item, ITEM) for item in encoded]
+        return [self._unknown.load(item) for item in encoded]
 
     def _download(self, indexes: list[int]) -> None:
         for index in indexes:

@@ -8,12 +8,13 @@ from typing import Any, Protocol
 
 from .._checkpoints.attempt import Attempt
 from .._replay.history import ATTACHMENT_PREFIX
+from .._transport.endpoints import log
 from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.encoding import encode
 from ..errors import NonRetryableError
-from . import values
 from .history import History
 from .state import SUBJECT, StateGuard
+from .unknown_fields import UnknownFields
 
 STATE_BYTES: int = 64 << 10
 CHANGE_BYTES: int = 768 << 10
@@ -50,7 +51,8 @@ class Turn:
         self.message: Any = start["message"]
         self.unfinished: list[UnfinishedTurn] = [_unfinished(turn) for turn in start["unfinished_turns"]]
         self.history: History = History(attempt, executor, start["history_length"])
-        self.guard: StateGuard = StateGuard(attempt, values.load(self._first_state, SUBJECT))
+        self._unknown: UnknownFields = UnknownFields(SUBJECT)
+        self.guard: StateGuard = StateGuard(attempt, self._unknown.load(self._first_state))
         # True once an adapter has added the unfinished turns to its framework's memory.
         self.has_recovered: bool = False
         self.memory: FrameworkMemory | None = None
@@ -64,7 +66,9 @@ class Turn:
         change = self.history._change()
         if (count := len(change["append"])) > CHANGE_ITEMS:
             raise NonRetryableError(f"the turn writes {count} items to ctx.history; the limit is {CHANGE_ITEMS}")
-        state = values.dump(self.guard.state, SUBJECT)
+        state = self._unknown.dump(self.guard.state)
+        if dropped := self._unknown.dropped():
+            log.warning("the turn removes objects from ctx.state with fields that this code lacks: %s", dropped)
         _check_size(state, STATE_BYTES, SUBJECT, "Keep what grows in ctx.history.")
         if state != self._first_state:
             change["state"] = json.loads(state)
