@@ -33,7 +33,7 @@ extension StorageSchema {
                 ('task_erasures', 'SELECT INSERT UPDATE DELETE'),
                 ('write_receipts', 'SELECT INSERT UPDATE'), ('write_losses', 'SELECT INSERT DELETE'),
                 ('usage_series', 'SELECT INSERT UPDATE DELETE'), ('usage_calls', 'SELECT INSERT DELETE'),
-                ('usage_rollups', 'SELECT INSERT UPDATE DELETE')
+                ('usage_rollups', 'SELECT INSERT UPDATE DELETE'), ('schema_migrations', 'SELECT')
             LOOP
                 CONTINUE WHEN to_regclass(relation) IS NULL;
                 FOREACH needed IN ARRAY string_to_array(rights, ' ') LOOP

@@ -36,6 +36,7 @@ extension ProcessTests {
                 String(repeating: "#" + String(repeating: " text", count: 20) + "\n", count: 15_000) + "eval(a)\n"
             try await until("the file store is ready") { try await call("GET", "/uploads").status == 200 }
             let upload = try await call("POST", "/uploads?name=app.py", source)
+            try #require(upload.status == 201, "\(upload.text)")
             var receiver = ""
             for node in cluster.nodes where try await cluster.metric("amas_upload_bytes_total", at: node.port) != 0 {
                 receiver = node.name

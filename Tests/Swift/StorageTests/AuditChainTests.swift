@@ -342,6 +342,8 @@ struct AuditChainTests {
                 FROM pg_class c, schema_migrations m WHERE c.relname = 'file_objects' AND m.version = 15
                 """, [.text(role)])
             #expect(try rows[0].decode(at: 0) as Bool)
+            // A request that waits for a migration reads this table as the service.
+            #expect(try await database.writer.query("TABLE schema_migrations").count == StorageSchema.migrations.count)
         }
     }
 }
