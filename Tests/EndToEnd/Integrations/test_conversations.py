@@ -78,7 +78,7 @@ def test_a_slack_thread_is_a_conversation_and_gets_its_replies_and_reports(amas,
 
 
 def test_a_jira_issue_is_a_conversation_that_does_not_get_its_own_replies(amas, start, agent):
-    def comment(body):
+    def comment(body, **restriction):
         author = {"accountId": "5b10ac8d82e05b22cc7d4ef5", "displayName": "Ada", "accountType": "atlassian"}
         payload = {
             "timestamp": time.time_ns() // 1_000_000,
@@ -86,6 +86,7 @@ def test_a_jira_issue_is_a_conversation_that_does_not_get_its_own_replies(amas, 
             "comment": {"id": unique(""), "author": author, "updateAuthor": author, "body": body, "jsdPublic": True},
             "issue": {"id": "10001", "key": key, "fields": {"summary": "Login fails", "project": {"key": "SEC"}}},
         }
+        payload["comment"] |= restriction
         webhook = webhooks.jira(jira.webhook_secret, payload)
         for node in NODES:
             webhook.deliver(amas, integration, node)
@@ -94,6 +95,8 @@ def test_a_jira_issue_is_a_conversation_that_does_not_get_its_own_replies(amas, 
     integration = amas.connect(jira)
     key = amas.perform(integration, "create_issue", summary="Login fails")["key"]
     amas.cli("recipes", "chat-in-jira", integration["name"], "--agent", agent)
+    comment("internal", jsdPublic=False)
+    comment("for a role", visibility={"type": "role", "value": "Administrators"})
     for number, word in enumerate(["why", "thanks"], 1):
         comment(f"[~accountid:amas] {word}")
         reply(amas, agent, 1)

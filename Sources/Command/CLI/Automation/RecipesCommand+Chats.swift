@@ -34,21 +34,25 @@ extension RecipesCommand {
             let conversation: JSONValue = [
                 "agent": .string(agent), "key": "\(integration):{{event.key}}", "value": "{{event.comment}}",
             ]
-            let rules = chatRules(integration, on: "comment_created", conversation: conversation, reply: reply)
+            // Anyone who can see the issue reads the replies, which could repeat an internal note.
+            let filter: JSONValue = ["event.comment_restricted": false]
+            let rules = chatRules(
+                integration, on: "comment_created", filter: filter, conversation: conversation, reply: reply)
             try await apply(rules, to: integration, on: "jira", options)
         }
     }
 
-    private static func chatRules(_ integration: String, on event: JSONValue, conversation: JSONValue, reply: JSONValue)
-        -> [JSONValue]
-    {
+    private static func chatRules(
+        _ integration: String, on event: JSONValue, filter: JSONValue = [:], conversation: JSONValue, reply: JSONValue
+    ) -> [JSONValue] {
         let name: JSONValue = "\(integration)-chat"
         let replies: JSONValue = [
             "name": "\(integration)-chat-replies", "source": "tasks", "events": ["task.completed"],
             "filter": ["task.rule": name, "task.report": ["exists": true]], "action": reply,
         ]
         let messages: JSONValue = [
-            "name": name, "source": .string(integration), "events": [event], "conversation": conversation,
+            "name": name, "source": .string(integration), "events": [event], "filter": filter,
+            "conversation": conversation,
         ]
         return [replies, messages]
     }

@@ -8,6 +8,7 @@ extension JiraConnector {
             "issue_type": "Bug", "status": "In Progress", "previous_status": "To Do", "priority": "High",
             "labels": ["security"], "changed_fields": ["status"], "comment": "Please scan again",
             "user": "5b10ac8d82e05b22cc7d4ef5", "url": "https://acme.atlassian.net/browse/SEC-12",
+            "comment_restricted": false,
         ]
         return [
             EventType("issue_created", "An issue was created.", example: example),
@@ -38,6 +39,7 @@ extension JiraConnector {
             case "comment_created": Self.marker(inComment: payload.at("comment.body"))
             default: nil
             }
+        let isRestricted = payload.text("comment.visibility.type") != nil || payload.at("comment.jsdPublic") == false
         let event = InboundEvent(
             type, keys: webhook.keys(id: webhook.headers["X-Atlassian-Webhook-Identifier"]),
             fields: [
@@ -50,6 +52,7 @@ extension JiraConnector {
                 ("changed_fields", .array(changes.compactMap { $0["field"] })),
                 ("comment", Self.plain(payload.at("comment.body")).json), ("user", user?.json),
                 ("url", Self.url(of: issue.text("key"), account.config)),
+                ("comment_restricted", .bool(isRestricted)),
             ], marker: marker)
         return .events([event], reply: nil)
     }
