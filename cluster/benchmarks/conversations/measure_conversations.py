@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import random
 import statistics
 import subprocess
 import sys
@@ -22,6 +21,7 @@ COLD_WORKERS = 21
 IDLE_TURNS = 2
 IDLE_SAMPLES = 100
 QUEUED_TURNS = 200
+TURN_TIMEOUT_SECONDS = 60
 DEFAULT_RETAINED_BYTES = 96 << 20
 
 
@@ -50,7 +50,7 @@ def fill(client: amas.Client, key: str, turns: int) -> None:
 def time_turn(client: amas.Client, key: str, number: int) -> float:
     """Returns the milliseconds from the message to the result."""
     start = time.perf_counter()
-    counted = client.conversation("support", key).ask("And the invoice?")
+    counted = client.conversation("support", key).ask("And the invoice?", timeout=TURN_TIMEOUT_SECONDS)
     duration = 1_000 * (time.perf_counter() - start)
     if counted != number:
         raise Failure(f"the state of {key} has {counted} turns instead of {number}")
@@ -87,7 +87,6 @@ def print_memory(cluster: Cluster, name: str) -> None:
 
 
 def measure_idle(cluster: Cluster, client: amas.Client, count: int) -> None:
-    # Both readings of the memory follow the same number of turns.
     for sample in range(IDLE_SAMPLES):
         fill(client, f"original{sample}", IDLE_TURNS)
     evict_all(cluster)
@@ -96,9 +95,9 @@ def measure_idle(cluster: Cluster, client: amas.Client, count: int) -> None:
     cluster.psql("-v", f"count={count}", "-f", str(Path(__file__).with_name("seed.sql")))
     settle(cluster)
     first, second = [], []
-    for number in random.Random(1).sample(range(1, count + 1), min(count, IDLE_SAMPLES)):
-        first.append(time_turn(client, f"idle{number}", IDLE_TURNS + 1))
-        second.append(time_turn(client, f"idle{number}", IDLE_TURNS + 2))
+    for sample in range(IDLE_SAMPLES):
+        first.append(time_turn(client, f"original{sample}", IDLE_TURNS + 1))
+        second.append(time_turn(client, f"original{sample}", IDLE_TURNS + 2))
     print_figure("conversations_idle_turn", statistics.median(first), "ms")
     print_figure("conversations_active_turn", statistics.median(second), "ms")
     print_figure("conversations_idle_turn_added", statistics.median(first) - statistics.median(second), "ms")

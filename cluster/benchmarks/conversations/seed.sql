@@ -1,4 +1,5 @@
--- Copies one conversation :count times, under the keys idle1, idle2 and so on. The cluster must have no keyring.
+-- Copies one conversation :count times, under the keys idle1, idle2 and so on. The copies fill the tables and their
+-- indexes, but cannot be continued, because a sealed row opens only in its own place.
 CREATE TEMPORARY TABLE original AS SELECT * FROM conversations ORDER BY revision DESC LIMIT 1;
 
 CREATE TEMPORARY TABLE copies AS

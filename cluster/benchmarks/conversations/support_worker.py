@@ -1,7 +1,10 @@
 """The agent of the benchmark. It reads the end of its history, and returns the number of its turns."""
 
+import logging
+
 import amas
 
+logging.getLogger("amas").setLevel(logging.WARNING)
 worker = amas.Worker("support")
 
 
