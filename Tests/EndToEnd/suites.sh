@@ -84,7 +84,9 @@ prepare_suite() {
       add_test_packages openai
       install_amas_package ;;
     RealModel) prepare_real_model ;;
-    Teams) add_test_packages websockets ;;
+    Teams)
+      add_test_packages websockets
+      install_amas_package ;;
     Usage) install_amas_package ;;
     Workers)
       require_packages jq

@@ -455,7 +455,8 @@ class Conversation:
         try:
             return self._client._transport.call(method, path, timeout=REQUEST_SECONDS, retry=retry)
         except APIError as error:
-            if error.code != "not_found":
+            # An owner that the caller cannot see is not found either, but may have the conversation.
+            if error.code != "not_found" or error.problem.get("detail") != "conversation not found":
                 raise
             return {}
 

@@ -141,6 +141,8 @@ extension WorkRoutes {
             throw Problem(
                 .valueLost, "the child \(lost.record.child.taskID) has expired, or was lost with PostgreSQL's data")
         }
+        guard task.spec.isTurn, let other = ids.min() else { return }
+        throw .invalid("task_ids", "\(other) is not a child of this turn; let it send to the conversation instead")
     }
 
     private func outcome(of child: StoredTask) async throws(Problem) -> [UInt8] {

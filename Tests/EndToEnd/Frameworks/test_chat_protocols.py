@@ -44,6 +44,15 @@ def test_only_the_newest_user_message_counts_and_only_once(pages):
     assert reloaded.send("a").read().shown[-1] == "3 a token"
 
 
+def test_a_message_id_is_free_again_after_a_deletion(cluster, pages):
+    new_page = pages(lambda ctx: f"turn {ctx.turn}")
+    page = new_page().send("a").read().send("b").read()
+    cluster.api("DELETE", page.holder.path)
+    page.messages.pop()
+    page.holder = new_page().holder
+    assert page.post().read().shown[-2:] == ["b", "turn 1"]
+
+
 def test_a_reload_and_a_discarded_try(pages):
     may_fail = threading.Event()
 

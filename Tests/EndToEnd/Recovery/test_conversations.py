@@ -89,6 +89,7 @@ def test_during_an_outage_active_ones_go_on_and_idle_ones_wait(cluster):
         active.turn(1)
         assert active.history() == [0, 1]
         assert not idle.claim()
+        assert idle.send("DELETE", idle.path).status == 503
     for done, task_id in enumerate(waiting):
         job = idle.next_job()
         assert (job["task_id"], idle.work("conversation", job)["state"]) == (task_id, done)
@@ -156,15 +157,24 @@ def test_a_failover_stops_only_what_cannot_be_written_again(cluster):
     changed.api("DELETE", changed.path)
 
 
-def test_nothing_is_lost_if_the_writes_return_before_the_next_message(cluster):
+def test_nothing_is_lost_if_the_writes_return(cluster):
     chat = Chat(cluster)
     chat.turn("old")
     await_eviction(cluster)
     gaps = metric(cluster, "conversation_gaps_total")
-    cluster.psql("-c", "UPDATE conversation_archive SET mark = mark - 1")
+    hiding = f"""
+        CREATE TABLE dump AS SELECT * FROM conversations WHERE {rows_of(chat)};
+        DELETE FROM conversations WHERE {rows_of(chat)};
+        UPDATE conversation_archive SET mark = mark - 1"""
+    cluster.psql("-c", hiding)
     eventually(lambda: metric(cluster, "conversation_gaps_total") > gaps, "the gap")
-    cluster.psql("-c", "UPDATE conversation_archive SET mark = mark + 1")
+    assert chat.failure_of_next_turn() == "state_lost"
+    await_saved(cluster)
+    returning = "INSERT INTO conversations TABLE dump; DROP TABLE dump; UPDATE conversation_archive SET mark = mark + 1"
+    cluster.psql("-c", returning)
+    eventually(lambda: not chat.get()["state_lost"], "the second load")
     chat.turn("next")
+    assert [turn["message"] for turn in chat.get("/turns")["turns"]] == ["next", "refused", "old"]
     assert chat.history() == ["old", "next"]
 
 

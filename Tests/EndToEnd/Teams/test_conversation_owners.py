@@ -1,5 +1,7 @@
 """Who may use a conversation."""
 
+import amas
+import pytest
 from harness import eventually
 from members import CODE, Member, catch_up, waiting
 
@@ -39,6 +41,14 @@ def test_a_key_is_unique_within_its_owner(cluster, alice, colleague, outsider):
         assert statuses(alice.with_key(scopes=[scope]), path, "") == [403] * 5
     assert statuses(colleague, path, team) == [200, 200, 200, 201, 204]
     cluster.api("DELETE", f"/agents/{agent}")
+
+
+def test_the_client_does_not_take_a_hidden_owner_for_an_empty_conversation(cluster, alice, outsider):
+    with amas.Client(cluster.url, outsider.token) as client:
+        chat = client.conversation("support", "key", team=alice.team)
+        for call in chat.state, chat.history, chat.accept_loss, chat.delete:
+            with pytest.raises(amas.APIError, match="owner not found"):
+                call()
 
 
 def test_the_turn_of_a_revoked_key_is_held_and_keeps_its_place(cluster, alice):

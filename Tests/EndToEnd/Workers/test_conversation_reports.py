@@ -20,6 +20,9 @@ def reporting_worker(name, **options):
     @worker.agent(name, conversation=True)
     def chat(ctx):
         ctx.history.append([ctx.sender, ctx.message])
+        if isinstance(ctx.message, list):
+            method, argument = ctx.message
+            return getattr(ctx, method)(argument)
         if ctx.message == "self":
             ctx.send_to_conversation("again")
         if ctx.message in ("start", "nested", "loop"):
@@ -67,6 +70,10 @@ def test_reports_in_memory(interrupt):
         for run in chat.send("self"), environment.submit("chat_job", {"mode": "loop"}):
             assert "only a child of a turn" in run.error
         job = chat.send("start").children[0]
+        assert "not a child" in environment.conversation("chat", "other").send(["cancel", job.id]).error
+        chat.ask(["cancel", job.id])
+        assert job.status == "cancelled"
+        job = chat.send("start").children[0]
         chat.delete()
         assert job.status == "cancelled"
         chat.send("loop")
@@ -79,6 +86,16 @@ def test_a_descendant_reports_once_and_spends_the_budget_of_the_first_turn(clien
     client.send(job, "go", {"done": None})
     assert client.wait(job, timeout=TIMEOUT).data == 2
     assert chat.history()[2:] == [[f"task:{job}", {"done": None}]]
+
+
+def test_only_a_turn_of_its_conversation_cancels_a_job(client, chat):
+    job = chat.ask("start", timeout=TIMEOUT)
+    for sender, message in (client.conversation(chat.agent, "other"), ["cancel", job]), (chat, ["join", [job]]):
+        with pytest.raises(amas.TaskFailed, match="not a child"):
+            sender.ask(message, timeout=TIMEOUT)
+    for _ in range(2):
+        chat.ask(["cancel", job], timeout=TIMEOUT)
+        assert client.wait(job, timeout=TIMEOUT).status == "cancelled"
 
 
 def failed_job(client, chat):

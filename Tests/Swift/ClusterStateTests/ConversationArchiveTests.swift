@@ -33,6 +33,13 @@ struct ConversationArchiveTests {
             return true
         }
 
+        mutating func load() throws -> ConversationRecord {
+            try cluster.request(.conversationRequested(.with { $0.name = .chat() }))
+            try cluster.settle(with: &archive)
+            Invariants.check(cluster.state, "after the load")
+            return try #require(cluster.conversation())
+        }
+
         mutating func pass(minutes: UInt64) throws {
             cluster.pass(milliseconds: minutes * 60_000)
             try cluster.fireAllTimers()
@@ -58,8 +65,11 @@ struct ConversationArchiveTests {
         var setup = try Setup()
         try setup.turn(items: ["first"])
         let early = setup.archive
+        var random = SeededGenerator(seed: 1)
         for _ in 0..<12 {
-            try setup.turn(items: [String(repeating: "x", count: 300_000), "state"])
+            // Only the compressed size counts.
+            let item = Data((0..<240_000).map { _ in UInt8(random.below(256)) }).base64EncodedString()
+            try setup.turn(items: [item, "state"])
             try setup.pass(minutes: 6)
         }
         #expect(setup.cluster.state.conversationBytes < 2 << 20)
@@ -83,6 +93,58 @@ struct ConversationArchiveTests {
         #expect(outcomes == [true, true, false, false])
         try setup.cluster.request(.conversationLossAccepted(ConversationLossAccepted()))
         for name in ["changed", "created", "last"] { #expect(try setup.turn(name)) }
+    }
+
+    @Test("a message to a lost one does not overwrite a copy that returns", arguments: [false, true])
+    func returningCopy(hasOlderCopy: Bool) throws {
+        var setup = try Setup(retainedBytes: 1)
+        try setup.turn()
+        let older = hasOlderCopy ? setup.archive : MockArchive()
+        try setup.turn()
+        let dump = setup.archive
+        setup.archive = older
+        #expect(try !setup.turn() && !setup.turn() && setup.turn("other"))
+        try setup.pass(minutes: 60)
+        setup.archive = dump
+        let returned = try setup.load()
+        #expect(!setup.cluster.state.isLost(returned) && returned.historyLength == 2 && returned.lastTurn == 4)
+        #expect(setup.archive.turn(3, of: returned)?.taskID == "t3")
+        #expect(try setup.turn())
+    }
+
+    @Test("a dump that is loaded after a restore replaces the backup's older conversation")
+    func lateDump() throws {
+        var setup = try Setup()
+        try setup.turn()
+        let backup = setup.cluster
+        try setup.turn()
+        let dump = setup.archive
+        setup.cluster = backup
+        setup.archive = MockArchive()
+        try setup.cluster.propose(.generationRaised(.with { $0.generation = 2 }))
+        #expect(try !setup.turn())
+        setup.archive = dump
+        #expect(try setup.load().historyLength == 2)
+        try setup.cluster.request(.conversationLossAccepted(ConversationLossAccepted()))
+        #expect(try setup.turn())
+        #expect(try setup.load().lastTurn == 4)
+    }
+
+    @Test("a message key starts one turn, also after an eviction, and is free after a deletion")
+    func repeatedMessage() throws {
+        var setup = try Setup()
+        func send(_ id: String) throws -> Rejection? {
+            try setup.cluster.sendTurn(id) { $0.turn.messageKey = 7 }.rejection
+        }
+        #expect(try [send("first"), send("refused")] == [nil, .stale])
+        try setup.cluster.cancel("first")
+        try setup.cluster.settle(with: &setup.archive)
+        try setup.pass(minutes: 60)
+        #expect(try send("late") == nil)
+        #expect(try setup.load().lastTurn == 1)
+        #expect(try setup.cluster.status("late") == .cancelled)
+        try setup.cluster.deleteConversation()
+        #expect(try send("new") == nil)
     }
 
     @Test("a restore from before the first conversation stops none")

@@ -70,12 +70,15 @@ private struct ConversationRun {
         let job = Array(state.leasedJobs).randomElement(using: &random)
         let id = state.taskKeys.randomElement(using: &random)?.id ?? "none"
         switch random.below(100) {
-        case 0..<10:
+        case 0: try cluster.request(.documentsChanged(.with { $0.tasks = [.turn("rule\(step)", to: name)] }))
+        case 1..<10:
+            let messageKey = UInt64(random.below(30))
             let policy = IfBusyCode(rawValue: random.below(4)) ?? .queue
             let deadline: UInt64 = random.chance(20) ? 5_000 : 0
             let cancels = deadline > 0 && random.chance(50)
             try cluster.sendTurn("t\(step)", to: name) { command in
                 command.turn.ifBusyCode = policy
+                command.turn.messageKey = messageKey
                 command.spec.deadlineMilliseconds = deadline
                 command.spec.cancelsAtDeadline = cancels
             }
@@ -104,6 +107,13 @@ private struct ConversationRun {
         holder.taskID = job.task.key.id
         holder.leaseSha256 = job.record.lease.sha256
         switch random.below(10) {
+        case 0 where job.task.spec.isTurn:
+            var spec = TaskSpec.simple
+            spec.steps[0].queue = "q0"
+            try cluster.request(.spawning("job\(step)", spec, by: holder, detached: true))
+        case 0..<2 where !job.task.spec.isTurn:
+            let name = job.task.record.lineage.conversation.name
+            try cluster.request(.reporting(.turn("report\(step)", to: name), by: holder))
         case 0..<3: try cluster.save("c\(step)", "value of \(step)", by: holder)
         case 3: try cluster.fail(holder)
         case 4: try cluster.report(holder, .failed)
@@ -214,6 +224,8 @@ private struct ConversationRun {
         Invariants.check(state, context)
         for conversation in state.conversations(tenant: "default", from: nil, limit: .max, where: { _ in true }) {
             #expect(hasHadFault || !state.isLost(conversation), "\(context)")
+            let keys = conversation.recentMessages.map(\.key)
+            #expect(hasHadFault || Set(keys).count == keys.count, "\(context)")
             let model = models[conversation.name] ?? Model()
             guard !state.awaitsLoad(conversation), !state.isLost(conversation), let expected = model.history else {
                 continue

@@ -8,7 +8,7 @@ import Testing
     private let child: StepHolder
 
     init() throws {
-        var cluster = try Cluster.withConversations()
+        var cluster = try Cluster.withConversations(idleSeconds: 1_000)
         try cluster.sendTurn("first")
         let turn = try cluster.leaseTurn()
         var spec = TaskSpec.simple
@@ -38,6 +38,40 @@ import Testing
         #expect(applied.rejection != nil)
         #expect(cluster.conversation() == nil)
         Invariants.check(cluster.state, "after the deletion")
+    }
+
+    private mutating func idle() throws {
+        for _ in 0..<2 {
+            cluster.pass(milliseconds: 700_000)
+            try cluster.fireAllTimers()
+        }
+    }
+
+    @Test("a conversation expires only after its descendants have finished")
+    mutating func expiry() throws {
+        try idle()
+        try cluster.request(.reporting(.turn("report"), by: child))
+        #expect(cluster.conversation()?.runningTurn == 2)
+        for id in ["report", "job"] { try cluster.cancel(id) }
+        try idle()
+        #expect(cluster.conversation() == nil)
+    }
+
+    @Test(
+        "a report reaches an evicted conversation after its idle time, but never its successor",
+        arguments: [false, true])
+    mutating func evicted(isCancelled: Bool) throws {
+        var archive = MockArchive()
+        try cluster.settle(with: &archive)
+        try idle()
+        try cluster.request(.reporting(.turn("report"), by: child))
+        #expect(cluster.conversation()?.isPlaceholder == true)
+        for id in isCancelled ? ["report", "job"] : [] { try cluster.cancel(id) }
+        try cluster.sendTurn("next")
+        try cluster.settle(with: &archive)
+        #expect(cluster.conversation()?.lastTurn == (isCancelled ? 1 : 3))
+        #expect(cluster.state.isTurn(key("report")) == !isCancelled)
+        Invariants.check(cluster.state, "after the load")
     }
 
     @Test("a transaction has at most one turn")

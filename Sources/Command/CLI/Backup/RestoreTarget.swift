@@ -21,7 +21,8 @@ struct RestoreTarget {
     /// needs no entry here.
     private static let unlistedActions = [
         "audit.checkpoint", "auth.login", "backup.create", "integration.trigger", "signing_key.publish",
-        "task.create", "tasks.create", "upload.create",
+        "task.create", "tasks.create", "upload.create", "turn.create", "ai_sdk_chat.send", "ag_ui_chat.run",
+        "conversation_token.create",
     ]
 
     let backup: ClusterState

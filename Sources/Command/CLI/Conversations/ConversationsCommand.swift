@@ -28,10 +28,13 @@ struct ConversationsCommand: AsyncParsableCommand {
             let path = "/api/v1/conversations" + (agent.map { "?agent=\($0.percentEncoded)" } ?? "")
             let list = try await options.client().list(path, "conversations")
             guard options.output == .table else { return TaskPrinting.printJSON(list) }
-            let rows = (list["conversations"]?.arrayValue ?? []).map { conversation in
-                ["agent", "key", "user", "team", "turns", "updated_at"].map { TaskPrinting.plain(conversation[$0]) }
+            let rows = (list["conversations"]?.arrayValue ?? []).map { conversation -> [String] in
+                let fields = ["agent", "key", "user", "team", "turns", "updated_at"]
+                let state = conversation["state_lost"] == true ? "may be outdated" : "current"
+                return fields.map { TaskPrinting.plain(conversation[$0]) } + [state]
             }
-            Terminal.output(Terminal.table([["AGENT", "KEY", "USER", "TEAM", "TURNS", "LAST ACTIVITY"]] + rows))
+            let header = ["AGENT", "KEY", "USER", "TEAM", "TURNS", "LAST ACTIVITY", "STATE"]
+            Terminal.output(Terminal.table([header] + rows))
         }
     }
 

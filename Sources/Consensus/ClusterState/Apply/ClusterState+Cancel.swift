@@ -35,10 +35,10 @@ extension ClusterState {
         return .task(key, Revision(rawValue: record.revision))
     }
 
-    /// Does nothing to the task of another parent. The parent's record must have been written.
+    /// Does nothing unless `mayCancel` holds. The parent's record must have been written.
     mutating func cancel(child id: String, of parent: TaskKey) {
         guard let key = TaskKey(tenant: parent.tenant, id: id), var record = tables.tasks[key],
-            record.ancestors(of: key).first == parent
+            let child = task(key), mayCancel(child: child, by: parent)
         else { return }
         switch record.status {
         case .completed, .failed: cancelDescendants(of: key)

@@ -58,12 +58,9 @@ extension ClusterState {
         return tombstone.map { $0.incarnation > incarnation } ?? !mayBeArchived(name, tenant: tenant)
     }
 
-    /// The next turn, if it is a report to an earlier incarnation. A placeholder cannot tell that when it accepts one.
-    func strayReport(in conversation: ConversationRecord) -> TaskKey? {
-        guard conversation.hasTurnToStart, let key = turn(conversation.queuedTurns[0], of: conversation)?.task,
-            let lineage = tables.tasks[key]?.lineage, lineage.hasConversation
-        else { return nil }
-        return lineage.conversation.incarnation == conversation.incarnation ? nil : key
+    /// Whether a descendant of one of its turns may still report. It does not expire then.
+    func hasUnfinishedDescendants(_ conversation: ConversationRecord) -> Bool {
+        indexes.waits.conversationDescendants.tasks(under: conversation.incarnation).contains { _ in true }
     }
 
     /// Frees the name, drops the state and fences the running turn.
@@ -99,7 +96,7 @@ extension ClusterState {
     private mutating func erase(_ key: TaskKey, by actor: String) -> ErasureResult {
         let weight = max(1, limits.forgottenRowsPerEntry / limits.movesPerEntry)
         while let open = firstUnfinishedTask(under: key) {
-            // An expiry lets detached work finish.
+            // An expiry lets a descendant finish that was resumed since.
             guard !actor.isEmpty || turn(of: open)?.conversation.hasErasure == true else { return .blocked }
             guard takeRowRemoval(weight: weight) else { return .interrupted }
             abortErased(open, by: actor)
@@ -122,11 +119,11 @@ extension ClusterState {
         return indexes.waits.descendants.tasks(under: key).first { _ in true }
     }
 
-    /// Cancels a task without a grace period, because its conversation is gone.
-    mutating func abortErased(_ key: TaskKey, by actor: String) {
+    /// Cancels a task without a grace period, because its conversation or its turn is gone.
+    mutating func abortErased(_ key: TaskKey, by actor: String, reason: String = "the conversation was deleted") {
         guard var record = tables.tasks[key], !record.status.isTerminal else { return }
         record.cancelledBy = actor
-        record.cancelReason = "the conversation was deleted"
+        record.cancelReason = reason
         cancelDescendants(of: key)
         if record.isOnNode { announceRelease(of: key, record) }
         terminate(&record, at: key, as: .cancelled)

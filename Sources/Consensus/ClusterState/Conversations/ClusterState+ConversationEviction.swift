@@ -29,7 +29,7 @@ extension ClusterState {
 
     private mutating func markStored(_ stored: StoredConversation, in mark: UInt64) {
         guard var conversation = tables.conversations[NumberKey(stored.incarnation)], !conversation.hasErasure,
-            !conversation.hasLoad, conversation.progress.queuedRevision != 0
+            !conversation.hasLoad, !conversation.hasTentative, conversation.progress.queuedRevision != 0
         else { return }
         var progress = conversation.progress
         let written = min(stored.turnsEnd, conversation.turnsEnd, progress.turnsEnd + ConversationLimits.batchRows)

@@ -4,7 +4,7 @@ import SwiftProtobuf
 /// Brings conversations back from PostgreSQL, after an eviction or a restore.
 extension ClusterState {
     public func awaitsLoad(_ conversation: ConversationRecord) -> Bool {
-        conversation.hasLoad || conversation.generation < generation
+        conversation.hasLoad || conversation.generation < generation || hasOutdatedLoad(conversation)
     }
 
     public var loadingConversationCount: Int { indexes.conversations.archive.loading.entries.count }
@@ -25,6 +25,7 @@ extension ClusterState {
             guard !awaitsLoad(conversation), conversation.revision == command.observedRevision else {
                 return .rejected(.stale)
             }
+            guard !conversation.hasTentative else { return .rejected(.conversation(.stateLost)) }
             guard isValid(command.turn), (1..<conversation.firstResidentTurn).contains(UInt64(command.turn.number))
             else { return .rejected(.invalid(field: "turn")) }
             putLoadedTurn(command.turn, of: &conversation)
@@ -104,22 +105,28 @@ extension ClusterState {
         let stillOpen = Set(copy.incarnation == waiting.incarnation ? copy.head.openTurns : [])
         var found = judge(copy, named: waiting.name, tenant: waiting.tenant)
         if let idle = found, !isLost(idle), stillOpen.isEmpty, idle.expiresAt != 0,
-            idle.expiresAt <= waiting.load.requestedAt
+            idle.expiresAt <= waiting.load.requestedAt, !hasUnfinishedDescendants(idle)
         {
             endConversation(named: waiting.name, tenant: waiting.tenant, before: currentRevision.rawValue, by: "")
             found = nil
         }
         let hasCopy = found?.incarnation == copy.incarnation
         for number in restored where !hasCopy || !stillOpen.contains(number) { failAsLost(number, of: waiting) }
+        dropRefusedTurns(of: waiting, given: found, copy)
 
         var old = indexedConversation(waiting.incarnation)
         old.load = waiting.load
         let turns = Array(residentTurns(of: old))
         for turn in turns { removeTurn(turn.number, of: &old) }
         removeConversation(old.incarnation)
-        if tables.conversationTombstones[old.digest]?.isDeleted == false { setTombstone(nil, of: old.digest) }
 
         var conversation = found ?? emptyConversation(old.name, tenant: old.tenant)
+        // Another load would neither keep the numbers of restored turns, nor find a loss that only the record knows.
+        if isLost(conversation), !isLost(old), old.openTurns.allSatisfy({ $0 > old.load.restoredTurns }) {
+            markTentative(&conversation, loadedFrom: copy)
+        } else {
+            confirmLoad(of: &conversation)
+        }
         move(turns, from: old, to: &conversation)
         // A restored conversation that was deleted since leaves no record, which would have its key.
         let isKept = hasCopy || found != nil && waiting.load.code == .placeholder
@@ -134,6 +141,22 @@ extension ClusterState {
         if isLost(conversation) { failAsLost(conversation.runningTurn, of: conversation) }
     }
 
+    /// A placeholder cannot tell that a message is repeated, or that a report is for an earlier incarnation.
+    private mutating func dropRefusedTurns(
+        of waiting: ConversationRecord, given found: ConversationRecord?, _ copy: ArchivedConversation
+    ) {
+        for turn in Array(residentTurns(of: waiting, from: UInt64(waiting.load.restoredTurns) + 1)) {
+            guard let task = turn.task else { continue }
+            if found?.turn(ofMessage: turn.messageKey) != nil {
+                abortErased(task, by: "", reason: "the message was sent before")
+                removeTurn(of: task)
+            } else if turn.reportsTo != 0, found == nil || turn.reportsTo < copy.incarnation {
+                abortErased(task, by: "")
+                removeTurn(of: task)
+            }
+        }
+    }
+
     private mutating func move(
         _ turns: [TurnRecord], from old: ConversationRecord, to conversation: inout ConversationRecord
     ) {
@@ -141,8 +164,7 @@ extension ClusterState {
         for var turn in turns {
             let former = turn.number
             if former > old.load.restoredTurns {
-                conversation.lastTurn += 1
-                turn.number = conversation.lastTurn
+                conversation.number(&turn)
             } else if !open.contains(former) {
                 continue
             }
@@ -158,6 +180,7 @@ extension ClusterState {
 
     private mutating func putLoadedRows(of command: ConversationLoaded, in conversation: inout ConversationRecord) {
         conversation.state = keep(conversation.state)
+        guard !conversation.hasTentative else { return }
         conversation.historyEnd -= UInt64(command.items.count)
         conversation.firstResidentItem = conversation.historyEnd
         for item in command.items { appendHistoryItem(item, to: &conversation) }
@@ -184,7 +207,7 @@ extension ClusterState {
     }
 
     mutating func requestComparison(of conversation: ConversationRecord) {
-        var conversation = conversation
+        var conversation = conversation.repeatingLoad()
         if !conversation.hasLoad { conversation.load.code = .restored }
         // A turn that this generation has accepted meanwhile is not in PostgreSQL.
         let isNew: (UInt32) -> Bool = { [self, conversation] number in
@@ -203,6 +226,11 @@ extension ClusterState {
         let restore = conversationArchive.restoreRevision
         if conversation.changedRevision < restore {
             conversation.lostRevision = max(conversation.lostRevision, restore)
+        }
+        if isLost(conversation) {
+            conversation.tentative.revision = currentRevision.rawValue
+            conversation.tentative.lastTurn = conversation.load.restoredTurns
+            conversation.tentative.isRestored = true
         }
         conversation.clearLoad()
         markChanged(&conversation)

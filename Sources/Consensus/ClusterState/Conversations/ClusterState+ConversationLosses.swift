@@ -214,6 +214,7 @@ extension ClusterState {
         else { return .rejected(.conversation(.notLoaded)) }
         let hasNewGaps = command.hasGaps && record(command.gaps, in: &conversation)
         conversation.lostRevision = 0
+        confirmLoad(of: &conversation)
         markChanged(&conversation)
         putConversation(conversation)
         // The positions in the history have moved.
@@ -240,6 +241,7 @@ extension ConversationRecord {
         historyEnd = head.historyEnd
         expiresAt = head.expiresAt
         gaps = head.gaps
+        recentMessages = head.recentMessages.suffix(ConversationLimits.recentMessages)
         firstResidentTurn = turnsEnd
         firstResidentItem = historyEnd
         progress.turnsEnd = turnsEnd

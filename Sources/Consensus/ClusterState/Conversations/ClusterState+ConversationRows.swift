@@ -22,9 +22,9 @@ extension ClusterState {
         markChanged(&conversation)
     }
 
-    /// Queues it for PostgreSQL. One that awaits its load keeps the revision by which it is compared.
+    /// Queues it for PostgreSQL. One that may still be replaced keeps the revision by which it is compared.
     func markChanged(_ conversation: inout ConversationRecord) {
-        guard !awaitsLoad(conversation) else { return }
+        guard !awaitsLoad(conversation), !conversation.hasTentative else { return }
         conversation.changedRevision = currentRevision.rawValue
         if conversation.progress.queuedRevision == 0 { conversation.progress.queuedRevision = currentRevision.rawValue }
     }

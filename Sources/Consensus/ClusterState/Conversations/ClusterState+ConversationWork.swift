@@ -4,7 +4,9 @@ import SwiftProtobuf
 /// The deferred work of conversations, in the order of its urgency.
 extension ClusterState {
     var nextConversationWork: ClusterTime? {
-        if firstRestoredConversation != nil || isRewindingConversations { return position.now }
+        if firstRestoredConversation != nil || firstOutdatedLoad != nil || isRewindingConversations {
+            return position.now
+        }
         return [indexes.conversations.due.first?.time, nextRelease?.time].compactMap { $0 }.min()
     }
 
@@ -13,6 +15,8 @@ extension ClusterState {
         for _ in 0..<limits.movesPerEntry {
             if let incarnation = firstRestoredConversation {
                 requestComparison(of: indexedConversation(incarnation))
+            } else if let incarnation = firstOutdatedLoad {
+                putConversation(indexedConversation(incarnation).repeatingLoad())
             } else if let due = indexes.conversations.due.first, due.time <= position.now {
                 guard advance(indexedConversation(due.subject.value)) else { return }
             } else if isRewindingConversations {
@@ -30,8 +34,6 @@ extension ClusterState {
         var conversation = conversation
         if conversation.hasTurnToStart, isLost(conversation) {
             failAsLost(conversation.queuedTurns[0], of: conversation)
-        } else if let report = strayReport(in: conversation) {
-            abortErased(report, by: "")
         } else if conversation.hasTurnToStart {
             startNextTurn(of: &conversation)
             putConversation(conversation)
@@ -48,6 +50,10 @@ extension ClusterState {
             discardRestoredTurns(of: conversation)
         } else if conversation.pinnedUntil != 0 {
             conversation.pinnedUntil = 0
+            putConversation(conversation)
+        } else if hasUnfinishedDescendants(conversation) {
+            restartIdlePeriod(of: &conversation)
+            markChanged(&conversation)
             putConversation(conversation)
         } else {
             beginErasure(of: conversation, by: "")

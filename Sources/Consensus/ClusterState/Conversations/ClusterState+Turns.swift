@@ -15,12 +15,16 @@ extension ClusterState {
             agent(tenant: entry.tenant, id: request.name.agent)?.record.spec.isConversation == true
         else { return .invalid(field: "agent") }
         if let known = conversation(named: request.name, tenant: entry.tenant) {
+            if known.turn(ofMessage: request.messageKey) != nil { return .stale }
             if request.ifBusyCode == .reject, known.openTurnCount > 0 { return .conversation(.busy) }
             guard known.openTurnCount < ConversationLimits.openTurns, known.lastTurn < .max else {
                 return .conversation(.tooManyTurns)
             }
             if known.hasLoad, known.lastTurn - known.load.restoredTurns >= ConversationLimits.turnsBeforeLoad {
                 return .conversation(.notLoaded)
+            }
+            if known.hasTentative, known.lastTurn - known.tentative.lastTurn >= ConversationLimits.turnsBeforeLoad {
+                return .conversation(.stateLost)
             }
         }
         return hasConversationRoom(for: request) ? nil : .conversation(.full)
@@ -39,9 +43,10 @@ extension ClusterState {
     /// Queues a task that was just accepted. `continueConversations` starts it.
     mutating func addTurn(_ request: TurnRequest, as task: TaskKey, from sender: String) {
         var conversation = self.conversation(named: request.name, tenant: task.tenant) ?? newConversation(request.name)
-        conversation.lastTurn += 1
         var turn = TurnRecord()
-        turn.number = conversation.lastTurn
+        turn.messageKey = request.messageKey
+        turn.reportsTo = tables.tasks[task]?.lineage.conversation.incarnation ?? 0
+        conversation.number(&turn)
         turn.tenant = task.tenant
         turn.taskID = task.id
         turn.sender = sender

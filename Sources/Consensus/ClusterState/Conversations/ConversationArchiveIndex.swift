@@ -32,6 +32,7 @@ struct ConversationArchiveIndex: Sendable {
     private(set) var releasable = Ranking<UInt64>()
     private(set) var byMark = Ranking<UInt64>()
     private(set) var byGeneration = Ranking<UInt64>()
+    private(set) var tentative = Ranking<UInt64>()
     /// Each tombstone is in one of these four. All but the last are ranked by mark.
     private(set) var evicted = Ranking<ConversationDigest>()
     private(set) var lost = Ranking<ConversationDigest>()
@@ -45,12 +46,13 @@ struct ConversationArchiveIndex: Sendable {
             let after: UInt64 = new.map { $0.hasErasure ? 0 : rank($0) } ?? 0
             ranking.move(incarnation, from: before, to: after)
         }
-        update(&unsaved) { $0.hasLoad ? 0 : $0.progress.queuedRevision }
+        update(&unsaved) { $0.hasLoad || $0.hasTentative ? 0 : $0.progress.queuedRevision }
         // Those with a turn that waits go first.
         update(&loading) { !$0.hasLoad || $0.load.code == .discarding ? 0 : $0.openTurnCount > 0 ? 1 : 2 }
         update(&releasable) { $0.releasableSince }
         update(&byMark) { $0.progress.lastMark }
         update(&byGeneration) { UInt64($0.generation) }
+        update(&tentative) { $0.tentative.revision }
     }
 
     mutating func tombstoneChanged(

@@ -11,6 +11,7 @@ public enum ConversationLimits {
     /// How many of the preceding turns that did not commit are given to a turn.
     public static let unfinishedTurns = 16
     public static let idleSeconds: UInt32 = 10 * 366 * 24 * 60 * 60
+    static let recentMessages = 64
     static let checkpointsPerTurn = 256
     static let checkpointBytesPerTurn: UInt64 = 1 << 20
     /// What a row costs in memory besides its encoding.

@@ -56,6 +56,20 @@ extension ConversationRecord: PayloadBearing {
         return min(number, max(oldest, UInt64(lastCommittedTurn) + 1))..<number
     }
 
+    /// The number of the turn that a recent message with this key has started.
+    public func turn(ofMessage key: UInt64) -> UInt32? { recentMessages.first { $0.key == key }?.turn }
+
+    /// Gives a turn the next number.
+    mutating func number(_ turn: inout TurnRecord) {
+        lastTurn += 1
+        turn.number = lastTurn
+        guard turn.messageKey != 0 else { return }
+        var message = RecentMessage()
+        message.key = turn.messageKey
+        message.turn = turn.number
+        recentMessages = recentMessages.suffix(ConversationLimits.recentMessages - 1) + [message]
+    }
+
     /// It has no state and history of its own until it is loaded.
     public var isPlaceholder: Bool { hasLoad && load.code != .restored }
     public var turnsEnd: UInt64 { UInt64(lastTurn) + 1 }
@@ -79,7 +93,7 @@ extension ConversationRecord: PayloadBearing {
 
     /// The cluster time at which the grace period of its next trim or its eviction began; 0 if there is none.
     var releasableSince: UInt64 {
-        guard !hasErasure, !hasLoad, pinnedUntil == 0 else { return 0 }
+        guard !hasErasure, !hasLoad, !hasTentative, pinnedUntil == 0 else { return 0 }
         if progress.hasTrim { return progress.trim.storedAt }
         return openTurnCount == 0 && progress.queuedRevision == 0 ? progress.storedAt : 0
     }

@@ -176,40 +176,38 @@ public nonisolated struct ConversationLoaded: Sendable {
 }
 
 /// Brings a conversation into the state, and keeps it there for a moment.
-public nonisolated struct ConversationRequested: @unchecked Sendable {
+public nonisolated struct ConversationRequested: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var name: ConversationName {
-    get {_storage._name ?? ConversationName()}
-    set {_uniqueStorage()._name = newValue}
+    get {_name ?? ConversationName()}
+    set {_name = newValue}
   }
   /// Returns true if `name` has been explicitly set.
-  public var hasName: Bool {_storage._name != nil}
+  public var hasName: Bool {self._name != nil}
   /// Clears the value of `name`. Subsequent reads from it will return its default value.
-  public mutating func clearName() {_uniqueStorage()._name = nil}
+  public mutating func clearName() {self._name = nil}
 
   /// A finished turn that only PostgreSQL has, and the conversation's revision when it was read.
   public var turn: TurnRecord {
-    get {_storage._turn ?? TurnRecord()}
-    set {_uniqueStorage()._turn = newValue}
+    get {_turn ?? TurnRecord()}
+    set {_turn = newValue}
   }
   /// Returns true if `turn` has been explicitly set.
-  public var hasTurn: Bool {_storage._turn != nil}
+  public var hasTurn: Bool {self._turn != nil}
   /// Clears the value of `turn`. Subsequent reads from it will return its default value.
-  public mutating func clearTurn() {_uniqueStorage()._turn = nil}
+  public mutating func clearTurn() {self._turn = nil}
 
-  public var observedRevision: UInt64 {
-    get {_storage._observedRevision}
-    set {_uniqueStorage()._observedRevision = newValue}
-  }
+  public var observedRevision: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _name: ConversationName? = nil
+  fileprivate var _turn: TurnRecord? = nil
 }
 
 /// Lets a conversation continue from what is left of it. Without a name, it applies to all losses that are known.
@@ -637,81 +635,41 @@ nonisolated extension ConversationRequested: SwiftProtobuf.Message, SwiftProtobu
   public static let protoMessageName: String = _protobuf_package + ".ConversationRequested"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}turn\0\u{3}observed_revision\0")
 
-  fileprivate class _StorageClass {
-    var _name: ConversationName? = nil
-    var _turn: TurnRecord? = nil
-    var _observedRevision: UInt64 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _name = source._name
-      _turn = source._turn
-      _observedRevision = source._observedRevision
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._name) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._turn) }()
-        case 3: try { try decoder.decodeSingularFixed64Field(value: &_storage._observedRevision) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._turn) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.observedRevision) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._name {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      try { if let v = _storage._turn {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      if _storage._observedRevision != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._observedRevision, fieldNumber: 3)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._name {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._turn {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.observedRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.observedRevision, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ConversationRequested, rhs: ConversationRequested) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._turn != rhs_storage._turn {return false}
-        if _storage._observedRevision != rhs_storage._observedRevision {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._name != rhs._name {return false}
+    if lhs._turn != rhs._turn {return false}
+    if lhs.observedRevision != rhs.observedRevision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

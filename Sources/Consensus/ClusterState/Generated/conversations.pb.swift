@@ -158,6 +158,9 @@ public nonisolated struct TurnRequest: Sendable {
 
   public var ifBusyCode: IfBusyCode = .queue
 
+  /// Unless it is 0, the message is refused if a recent one had the same key.
+  public var messageKey: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -396,11 +399,59 @@ public nonisolated struct ConversationRecord: @unchecked Sendable {
   /// Clears the value of `gaps`. Subsequent reads from it will return its default value.
   public mutating func clearGaps() {_uniqueStorage()._gaps = nil}
 
+  /// The newest messages that had a key, the oldest first.
+  public var recentMessages: [RecentMessage] {
+    get {_storage._recentMessages}
+    set {_uniqueStorage()._recentMessages = newValue}
+  }
+
+  /// Set while it is lost since its load. It is not written, because a newer copy may still return to PostgreSQL.
+  public var tentative: TentativeLoad {
+    get {_storage._tentative ?? TentativeLoad()}
+    set {_uniqueStorage()._tentative = newValue}
+  }
+  /// Returns true if `tentative` has been explicitly set.
+  public var hasTentative: Bool {_storage._tentative != nil}
+  /// Clears the value of `tentative`. Subsequent reads from it will return its default value.
+  public mutating func clearTentative() {_uniqueStorage()._tentative = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+public nonisolated struct RecentMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var key: UInt64 = 0
+
+  public var turn: UInt32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct TentativeLoad: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var revision: UInt64 = 0
+
+  /// Later turns were accepted after the loss, and would follow those of a newer copy.
+  public var lastTurn: UInt32 = 0
+
+  /// The record is that of an earlier generation, and not PostgreSQL's copy.
+  public var isRestored: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 public nonisolated struct ConversationLoad: Sendable {
@@ -529,50 +580,94 @@ public nonisolated struct ConversationErasure: Sendable {
 }
 
 /// Table 41, by (incarnation, number).
-public nonisolated struct TurnRecord: Sendable {
+public nonisolated struct TurnRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var number: UInt32 = 0
+  public var number: UInt32 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
 
-  public var tenant: String = String()
+  public var tenant: String {
+    get {_storage._tenant}
+    set {_uniqueStorage()._tenant = newValue}
+  }
 
-  public var taskID: String = String()
+  public var taskID: String {
+    get {_storage._taskID}
+    set {_uniqueStorage()._taskID = newValue}
+  }
 
-  public var sender: String = String()
+  public var sender: String {
+    get {_storage._sender}
+    set {_uniqueStorage()._sender = newValue}
+  }
 
   /// Conversation tokens may read it.
-  public var isPublic: Bool = false
+  public var isPublic: Bool {
+    get {_storage._isPublic}
+    set {_uniqueStorage()._isPublic = newValue}
+  }
 
   public var message: Payload {
-    get {_message ?? Payload()}
-    set {_message = newValue}
+    get {_storage._message ?? Payload()}
+    set {_uniqueStorage()._message = newValue}
   }
   /// Returns true if `message` has been explicitly set.
-  public var hasMessage: Bool {self._message != nil}
+  public var hasMessage: Bool {_storage._message != nil}
   /// Clears the value of `message`. Subsequent reads from it will return its default value.
-  public mutating func clearMessage() {self._message = nil}
+  public mutating func clearMessage() {_uniqueStorage()._message = nil}
 
-  public var createdWall: UInt64 = 0
+  public var createdWall: UInt64 {
+    get {_storage._createdWall}
+    set {_uniqueStorage()._createdWall = newValue}
+  }
 
   /// These two are set while the task is finished.
-  public var statusCode: TaskStatusCode = .unspecified
+  public var statusCode: TaskStatusCode {
+    get {_storage._statusCode}
+    set {_uniqueStorage()._statusCode = newValue}
+  }
 
-  public var endedWall: UInt64 = 0
+  public var endedWall: UInt64 {
+    get {_storage._endedWall}
+    set {_uniqueStorage()._endedWall = newValue}
+  }
 
-  public var changedRevision: UInt64 = 0
+  public var changedRevision: UInt64 {
+    get {_storage._changedRevision}
+    set {_uniqueStorage()._changedRevision = newValue}
+  }
 
   /// What a turn that did not commit had stored. They are copies, because its task can be evicted.
-  public var checkpoints: [TurnCheckpoint] = []
+  public var checkpoints: [TurnCheckpoint] {
+    get {_storage._checkpoints}
+    set {_uniqueStorage()._checkpoints = newValue}
+  }
 
-  public var omittedCheckpoints: UInt32 = 0
+  public var omittedCheckpoints: UInt32 {
+    get {_storage._omittedCheckpoints}
+    set {_uniqueStorage()._omittedCheckpoints = newValue}
+  }
+
+  public var messageKey: UInt64 {
+    get {_storage._messageKey}
+    set {_uniqueStorage()._messageKey = newValue}
+  }
+
+  /// For a report: the incarnation from which its sender descends.
+  public var reportsTo: UInt64 {
+    get {_storage._reportsTo}
+    set {_uniqueStorage()._reportsTo = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _message: Payload? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 public nonisolated struct TurnCheckpoint: Sendable {
@@ -679,7 +774,7 @@ nonisolated extension ConversationName: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{2}E\u{3}token\0\u{3}is_public\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{3}message_key\0\u{2}D\u{3}token\0\u{3}is_public\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -690,6 +785,7 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._message) }()
       case 3: try { try decoder.decodeSingularEnumField(value: &self.ifBusyCode) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.messageKey) }()
       case 200: try { try decoder.decodeSingularFixed64Field(value: &self.token) }()
       case 201: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
       default: break
@@ -711,6 +807,9 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.ifBusyCode != .queue {
       try visitor.visitSingularEnumField(value: self.ifBusyCode, fieldNumber: 3)
     }
+    if self.messageKey != 0 {
+      try visitor.visitSingularFixed64Field(value: self.messageKey, fieldNumber: 4)
+    }
     if self.token != 0 {
       try visitor.visitSingularFixed64Field(value: self.token, fieldNumber: 200)
     }
@@ -726,6 +825,7 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.token != rhs.token {return false}
     if lhs.isPublic != rhs.isPublic {return false}
     if lhs.ifBusyCode != rhs.ifBusyCode {return false}
+    if lhs.messageKey != rhs.messageKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -816,7 +916,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0\u{3}recent_messages\0\u{1}tentative\0")
 
   fileprivate class _StorageClass {
     var _incarnation: UInt64 = 0
@@ -846,6 +946,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
     var _pinnedUntil: UInt64 = 0
     var _lostRevision: UInt64 = 0
     var _gaps: ConversationGaps? = nil
+    var _recentMessages: [RecentMessage] = []
+    var _tentative: TentativeLoad? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -883,6 +985,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       _pinnedUntil = source._pinnedUntil
       _lostRevision = source._lostRevision
       _gaps = source._gaps
+      _recentMessages = source._recentMessages
+      _tentative = source._tentative
     }
   }
 
@@ -928,6 +1032,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         case 25: try { try decoder.decodeSingularUInt64Field(value: &_storage._pinnedUntil) }()
         case 26: try { try decoder.decodeSingularFixed64Field(value: &_storage._lostRevision) }()
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._gaps) }()
+        case 28: try { try decoder.decodeRepeatedMessageField(value: &_storage._recentMessages) }()
+        case 29: try { try decoder.decodeSingularMessageField(value: &_storage._tentative) }()
         default: break
         }
       }
@@ -1021,6 +1127,12 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._gaps {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
       } }()
+      if !_storage._recentMessages.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._recentMessages, fieldNumber: 28)
+      }
+      try { if let v = _storage._tentative {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 29)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1057,10 +1169,87 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._pinnedUntil != rhs_storage._pinnedUntil {return false}
         if _storage._lostRevision != rhs_storage._lostRevision {return false}
         if _storage._gaps != rhs_storage._gaps {return false}
+        if _storage._recentMessages != rhs_storage._recentMessages {return false}
+        if _storage._tentative != rhs_storage._tentative {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension RecentMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RecentMessage"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}turn\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.key) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.turn) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.key != 0 {
+      try visitor.visitSingularFixed64Field(value: self.key, fieldNumber: 1)
+    }
+    if self.turn != 0 {
+      try visitor.visitSingularUInt32Field(value: self.turn, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: RecentMessage, rhs: RecentMessage) -> Bool {
+    if lhs.key != rhs.key {return false}
+    if lhs.turn != rhs.turn {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension TentativeLoad: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".TentativeLoad"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}last_turn\0\u{3}is_restored\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.lastTurn) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isRestored) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.revision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.revision, fieldNumber: 1)
+    }
+    if self.lastTurn != 0 {
+      try visitor.visitSingularUInt32Field(value: self.lastTurn, fieldNumber: 2)
+    }
+    if self.isRestored != false {
+      try visitor.visitSingularBoolField(value: self.isRestored, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: TentativeLoad, rhs: TentativeLoad) -> Bool {
+    if lhs.revision != rhs.revision {return false}
+    if lhs.lastTurn != rhs.lastTurn {return false}
+    if lhs.isRestored != rhs.isRestored {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1332,88 +1521,160 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{4}}\u{2}is_public\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0")
+
+  fileprivate class _StorageClass {
+    var _number: UInt32 = 0
+    var _tenant: String = String()
+    var _taskID: String = String()
+    var _sender: String = String()
+    var _isPublic: Bool = false
+    var _message: Payload? = nil
+    var _createdWall: UInt64 = 0
+    var _statusCode: TaskStatusCode = .unspecified
+    var _endedWall: UInt64 = 0
+    var _changedRevision: UInt64 = 0
+    var _checkpoints: [TurnCheckpoint] = []
+    var _omittedCheckpoints: UInt32 = 0
+    var _messageKey: UInt64 = 0
+    var _reportsTo: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _number = source._number
+      _tenant = source._tenant
+      _taskID = source._taskID
+      _sender = source._sender
+      _isPublic = source._isPublic
+      _message = source._message
+      _createdWall = source._createdWall
+      _statusCode = source._statusCode
+      _endedWall = source._endedWall
+      _changedRevision = source._changedRevision
+      _checkpoints = source._checkpoints
+      _omittedCheckpoints = source._omittedCheckpoints
+      _messageKey = source._messageKey
+      _reportsTo = source._reportsTo
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.sender) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._message) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.createdWall) }()
-      case 7: try { try decoder.decodeSingularEnumField(value: &self.statusCode) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.endedWall) }()
-      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.checkpoints) }()
-      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.omittedCheckpoints) }()
-      case 11: try { try decoder.decodeSingularFixed64Field(value: &self.changedRevision) }()
-      case 200: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._number) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._sender) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._message) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdWall) }()
+        case 7: try { try decoder.decodeSingularEnumField(value: &_storage._statusCode) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._endedWall) }()
+        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._checkpoints) }()
+        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._omittedCheckpoints) }()
+        case 11: try { try decoder.decodeSingularFixed64Field(value: &_storage._changedRevision) }()
+        case 12: try { try decoder.decodeSingularFixed64Field(value: &_storage._messageKey) }()
+        case 13: try { try decoder.decodeSingularFixed64Field(value: &_storage._reportsTo) }()
+        case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.number != 0 {
-      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 1)
-    }
-    if !self.tenant.isEmpty {
-      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 2)
-    }
-    if !self.taskID.isEmpty {
-      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 3)
-    }
-    if !self.sender.isEmpty {
-      try visitor.visitSingularStringField(value: self.sender, fieldNumber: 4)
-    }
-    try { if let v = self._message {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    if self.createdWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.createdWall, fieldNumber: 6)
-    }
-    if self.statusCode != .unspecified {
-      try visitor.visitSingularEnumField(value: self.statusCode, fieldNumber: 7)
-    }
-    if self.endedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.endedWall, fieldNumber: 8)
-    }
-    if !self.checkpoints.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.checkpoints, fieldNumber: 9)
-    }
-    if self.omittedCheckpoints != 0 {
-      try visitor.visitSingularUInt32Field(value: self.omittedCheckpoints, fieldNumber: 10)
-    }
-    if self.changedRevision != 0 {
-      try visitor.visitSingularFixed64Field(value: self.changedRevision, fieldNumber: 11)
-    }
-    if self.isPublic != false {
-      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 200)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._number != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._number, fieldNumber: 1)
+      }
+      if !_storage._tenant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 2)
+      }
+      if !_storage._taskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 3)
+      }
+      if !_storage._sender.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._sender, fieldNumber: 4)
+      }
+      try { if let v = _storage._message {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if _storage._createdWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._createdWall, fieldNumber: 6)
+      }
+      if _storage._statusCode != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._statusCode, fieldNumber: 7)
+      }
+      if _storage._endedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._endedWall, fieldNumber: 8)
+      }
+      if !_storage._checkpoints.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._checkpoints, fieldNumber: 9)
+      }
+      if _storage._omittedCheckpoints != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._omittedCheckpoints, fieldNumber: 10)
+      }
+      if _storage._changedRevision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._changedRevision, fieldNumber: 11)
+      }
+      if _storage._messageKey != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._messageKey, fieldNumber: 12)
+      }
+      if _storage._reportsTo != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._reportsTo, fieldNumber: 13)
+      }
+      if _storage._isPublic != false {
+        try visitor.visitSingularBoolField(value: _storage._isPublic, fieldNumber: 200)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: TurnRecord, rhs: TurnRecord) -> Bool {
-    if lhs.number != rhs.number {return false}
-    if lhs.tenant != rhs.tenant {return false}
-    if lhs.taskID != rhs.taskID {return false}
-    if lhs.sender != rhs.sender {return false}
-    if lhs.isPublic != rhs.isPublic {return false}
-    if lhs._message != rhs._message {return false}
-    if lhs.createdWall != rhs.createdWall {return false}
-    if lhs.statusCode != rhs.statusCode {return false}
-    if lhs.endedWall != rhs.endedWall {return false}
-    if lhs.changedRevision != rhs.changedRevision {return false}
-    if lhs.checkpoints != rhs.checkpoints {return false}
-    if lhs.omittedCheckpoints != rhs.omittedCheckpoints {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._tenant != rhs_storage._tenant {return false}
+        if _storage._taskID != rhs_storage._taskID {return false}
+        if _storage._sender != rhs_storage._sender {return false}
+        if _storage._isPublic != rhs_storage._isPublic {return false}
+        if _storage._message != rhs_storage._message {return false}
+        if _storage._createdWall != rhs_storage._createdWall {return false}
+        if _storage._statusCode != rhs_storage._statusCode {return false}
+        if _storage._endedWall != rhs_storage._endedWall {return false}
+        if _storage._changedRevision != rhs_storage._changedRevision {return false}
+        if _storage._checkpoints != rhs_storage._checkpoints {return false}
+        if _storage._omittedCheckpoints != rhs_storage._omittedCheckpoints {return false}
+        if _storage._messageKey != rhs_storage._messageKey {return false}
+        if _storage._reportsTo != rhs_storage._reportsTo {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -30,6 +30,13 @@ extension ClusterState {
         !indexes.waits.descendants.isEmpty && indexes.waits.descendants.tasks(under: key).contains { _ in true }
     }
 
+    /// A task may cancel its own children. A turn may also cancel the work that earlier turns have started.
+    public func mayCancel(child: TaskView, by parent: TaskKey) -> Bool {
+        if child.record.ancestors(of: child.key).first == parent { return true }
+        return !child.spec.isTurn
+            && turn(of: parent)?.conversation.incarnation == child.record.lineage.conversation.incarnation
+    }
+
     func outcome(of wait: WaitRecord, _ key: TaskKey, _ record: TaskRecord, atWall wall: UInt64) -> WaitOutcome? {
         if record.status == .cancelling { return .cancelled }
         if wait.hasApproval, wait.approval.hasDecision {

@@ -26,6 +26,8 @@ struct WaitIndex: Sendable {
     private(set) var finishedDescendants = OrderedSet<Entry<TaskKey>>()
     /// Those of `descendants` that have reserved budget.
     private(set) var reserving = OrderedSet<Entry<TaskKey>>()
+    /// The unfinished descendants of turns, under the incarnation of their conversation.
+    private(set) var conversationDescendants = OrderedSet<Entry<UInt64>>()
     /// The unfinished tasks of each conversation token, those that it has sent, and those that have reserved budget.
     private(set) var tokenTasks = OrderedSet<Entry<UInt64>>()
     private(set) var tokenTurns = OrderedSet<Entry<UInt64>>()
@@ -45,6 +47,7 @@ struct WaitIndex: Sendable {
         }
         deadlines.move(key, from: old?.runningDeadline, to: new?.runningDeadline)
         keyHolders.move(key, from: old?.keyPermit(of: key), to: new?.keyPermit(of: key))
+        conversationDescendants.move(key, from: old?.openConversation, to: new?.openConversation)
         if old?.spendingToken != nil || new?.spendingToken != nil {
             tokenTasks.move(key, from: old?.spendingToken, to: new?.spendingToken)
             tokenTurns.move(key, from: old?.sendingToken, to: new?.sendingToken)
@@ -89,6 +92,10 @@ extension TaskRecord {
     }
 
     var allReservations: [BudgetReservation] { reservations + jobs.flatMap(\.lease.reservations) }
+
+    fileprivate var openConversation: UInt64? {
+        hasLineage && lineage.hasConversation && !status.isTerminal ? lineage.conversation.incarnation : nil
+    }
 
     fileprivate var spendingToken: UInt64? { conversationToken == 0 || status.isTerminal ? nil : conversationToken }
     fileprivate var sendingToken: UInt64? { hasLineage ? nil : spendingToken }

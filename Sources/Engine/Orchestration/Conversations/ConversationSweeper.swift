@@ -43,8 +43,13 @@ public struct ConversationSweeper: Sendable {
         guard state.loadingConversationCount < Self.waitingLoads else { return .sleep(Self.interval) }
         let page = try await store.expired(by: now, after: last, limit: Self.expiriesAtOnce, in: state)
         try await withThrowingDiscardingTaskGroup { group in
-            for head in page.map(\.archived.head) where state.mayBeArchived(head.name, tenant: head.tenant) {
-                guard state.conversation(named: head.name, tenant: head.tenant) == nil else { continue }
+            for copy in page.map(\.archived) {
+                let head = copy.head
+                // The last activity of a lost conversation is unknown.
+                guard state.mayBeArchived(head.name, tenant: head.tenant),
+                    state.conversation(named: head.name, tenant: head.tenant) == nil,
+                    state.judge(copy, named: head.name, tenant: head.tenant).map(state.isLost) != true
+                else { continue }
                 let command = ConversationRequested.with { $0.name = head.name }
                 group.addTask { _ = try await cluster.propose(.conversationRequested(command), tenant: head.tenant) }
             }

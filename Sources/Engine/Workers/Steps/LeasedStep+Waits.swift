@@ -49,7 +49,9 @@ extension LeasedStep {
     package func requireChild(_ id: String) async throws(WorkerError) {
         let state = try await cluster.acknowledgedState()
         let child = TaskKey(tenant: key.tenant, id: id).flatMap { state.task($0) }
-        if child?.record.lineage.ancestors.first == key.id { return }
+        if let child, state.mayCancel(child: child, by: key) { return }
+        // The child of an earlier turn may have finished long ago.
+        if child == nil, job.task.spec.isTurn { return }
         for step in job.task.spec.steps.indices {
             if state.checkpoints(of: key, step: UInt32(step), after: "").contains(where: {
                 $0.record.child.taskID == id

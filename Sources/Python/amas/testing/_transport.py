@@ -140,14 +140,22 @@ class MemoryTransport(Transport):
         task = self.cluster.leases.get(write["lease"])
         return task.stream.write(write) if task else None
 
+    def _child_to_cancel(self, task: MemoryTask, task_id: str) -> MemoryTask:
+        """A turn may also cancel the work that earlier turns have started."""
+        if task_id in task.children:
+            return task.children[task_id]
+        other = next((other for other in self.cluster.tasks if other.id == task_id and not other.turn), None)
+        conversation_of = self.cluster.conversation_of
+        if not (other and task.turn and conversation_of.get(_lineage(other)[-1]) is conversation_of[task]):
+            raise _refusal(f"{task_id} is not a child of this task")
+        return other
+
     def _checkpoint(self, task: MemoryTask, request: Json) -> Json:
         known = task.checkpoints.get(request["name"])
         is_free = not known or ("pending" in known and "pending" not in request)
         if is_free:
             if (child := request.get("cancel_child")) is not None:
-                if child not in task.children:
-                    raise _refusal(f"{child} is not a child of this task")
-                self.cluster.cancel(task.children[child])
+                self.cluster.cancel(self._child_to_cancel(task, child))
             self.store(task, request, {key: request[key] for key in ("value", "error", "pending") if key in request})
         return {"stored": is_free, "cancelling": task.is_cancelling}
 

@@ -42,7 +42,7 @@ extension TaskSubmission {
         for decision in try await context.objects.decisions(on: requests, for: call.caller) {
             switch decision {
             case .allowed: continue
-            case .hidden: throw Problem(Rejection.conversation(.unknown))
+            case .hidden: throw Problem(.notFound, "owner not found; it must be you or one of your teams")
             case .deniedByPolicy: throw Problem(.forbidden, "denied by the cluster's policy")
             case .notOwner:
                 let owner = name.team.isEmpty ? "another user" : "the team \(name.team)"

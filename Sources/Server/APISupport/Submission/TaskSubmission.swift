@@ -63,9 +63,10 @@ package final class TaskSubmission: RequestHandler {
         return answer
     }
 
-    package func submit(_ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName? = nil)
-        async throws(Problem) -> TaskCommands.Accepted
-    {
+    package func submit(
+        _ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName? = nil,
+        messageKey: UInt64 = 0
+    ) async throws(Problem) -> TaskCommands.Accepted {
         let submissions = commands.submissions
         // A repeated request takes no room, and gets its first outcome under any load.
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
@@ -83,19 +84,19 @@ package final class TaskSubmission: RequestHandler {
             throw problem
         }
         defer { if isGated { submissions.leave() } }
-        return try await checkAndPropose(call, under: idempotency, to: conversation)
+        return try await checkAndPropose(call, under: idempotency, to: conversation, messageKey: messageKey)
     }
 
     /// Not inlined, so that a rejected submission does not allocate this large async frame.
     @inline(never)
-    private func checkAndPropose(_ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName?)
-        async throws(Problem)
-        -> TaskCommands.Accepted
-    {
+    private func checkAndPropose(
+        _ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName?, messageKey: UInt64
+    ) async throws(Problem) -> TaskCommands.Accepted {
         var submission: SubmitTask
         do throws(Problem) {
             if let conversation {
                 submission = try await turnSubmission(call, to: conversation)
+                submission.turn.messageKey = messageKey
             } else {
                 submission = try await self.submission(call).command
             }

@@ -13,8 +13,8 @@ import TextEncoding
 /// All that a conversation token can change: it sends, stops and decides.
 extension PublicConversation {
     /// - Parameter key: makes it safe to repeat, also with another token of the conversation.
-    func send(_ value: [UInt8], rejectsIfBusy: Bool = false, key: String?) async throws(Problem)
-        -> TaskCommands.Accepted
+    func send(_ value: [UInt8], rejectsIfBusy: Bool = false, key: String? = nil, messageKey: UInt64 = 0)
+        async throws(Problem) -> TaskCommands.Accepted
     {
         try await authorize([.createTasks])
         let limit = token.spec.limits.messageBytes
@@ -34,7 +34,8 @@ extension PublicConversation {
         idempotency?.route = "POST public conversation \(name.digest)"
         if idempotency.map({ cluster.state.knows($0, tenant: token.tenant) }) != true { try requireAllowance() }
         do throws(Problem) {
-            let accepted = try await routes.submission.submit(message, under: idempotency, to: name)
+            let accepted = try await routes.submission.submit(
+                message, under: idempotency, to: name, messageKey: messageKey)
             if !accepted.isReplayed { routes.messages.increment() }
             return accepted
         } catch {
@@ -109,9 +110,26 @@ extension PublicConversation {
         }
         // A client keeps the ID of a message that its user edits.
         let identity: JSONValue = [.string(message.id), .string(message.text)]
-        let accepted = try await send(
-            JSONValue.string(message.text).written(), key: Hexadecimal.text(Digest.sha256(identity.written())))
-        return accepted.isReplayed ? try await turn(accepted.key.id).key : accepted.key
+        let key = Digest.sha256(identity.written()).prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+        if let earlier = try await turn(ofMessage: key) { return earlier }
+        do throws(Problem) {
+            return try await send(JSONValue.string(message.text).written(), messageKey: key).key
+        } catch {
+            // Another request may have sent it meanwhile.
+            guard let earlier = try await turn(ofMessage: key) else { throw error }
+            return earlier
+        }
+    }
+
+    /// Also nil if PostgreSQL is needed and down. The load of the conversation then cancels a repeated message.
+    private func turn(ofMessage key: UInt64) async throws(Problem) -> TaskKey? {
+        let state = cluster.state
+        var found = state.conversation(named: name, tenant: token.tenant).map { FoundConversation($0, in: state) }
+        if found == nil { found = try? await routes.reader.find(name, tenant: token.tenant, in: state) }
+        guard let found, let number = found.record.turn(ofMessage: key).map({ UInt64($0) }) else { return nil }
+        let turns = try await routes.reader.turns(of: found, from: number, before: number + 1, limit: 1)
+        guard let task = turns.first?.task else { throw notFound }
+        return task
     }
 
     /// A chat client can decide only the requests of its last reply, so an earlier one would block this turn for ever.

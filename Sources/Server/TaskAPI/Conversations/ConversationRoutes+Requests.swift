@@ -85,13 +85,13 @@ extension ConversationRoutes {
         // A conversation can have tokens before its first message.
         try await endTokens(of: command.name, call)
         guard try await reader.exists(command.name, tenant: call.tenant, in: newest()) else { throw Self.missing }
-        // The leader erases these tasks too, but only a moment after the response. So a failure here loses nothing.
+        // This fails while PostgreSQL is down, when nothing could stop the descendants of these turns.
         var erasure = TasksErased()
         erasure.requestedBy = call.caller.name
-        erasure.taskIds =
-            (try? await reader.evictedTurnTasks(of: command.name, tenant: call.tenant, in: cluster.state)) ?? []
+        erasure.taskIds = try await reader.evictedTurnTasks(of: command.name, tenant: call.tenant, in: cluster.state)
         _ = try await commit(.conversationDeleted(command), for: call)
         if !erasure.taskIds.isEmpty {
+            // The leader erases them too, a moment after the response.
             _ = try? await cluster.propose(.tasksErased(erasure), tenant: call.tenant, act: nil)
         }
         return nothing()

@@ -16,7 +16,7 @@ struct Marks {
         case entriesTruncated, priorTermCommitted
         case writeAcknowledged, readAnswered, outcomeUnknown, taskCompleted
         case jobCompleted, leaseExpired, staleLeaseRefused, waitEnded, stepSuspended
-        case turnCommitted, tokenUsed, conversationLoaded, conversationLossAccepted, conversationDeleted
+        case turnCommitted, tokenUsed, reportAccepted, conversationLoaded, conversationLossAccepted, conversationDeleted
         case clockJumped, clockOutvoted, clockHandover, clockJumpLogged
     }
 

@@ -27,7 +27,7 @@ struct TurnOrder {
     /// - Returns: what the entry has shown, if anything.
     mutating func check(_ entry: Entry, _ applied: Applied) throws(Violation) -> Marks.Mark? {
         defer {
-            for event in applied.events where event.kind == .taskFailed {
+            for event in applied.events where event.kind == .taskFailed || event.kind == .taskCancelled {
                 guard let key = keysByTask[event.record.taskID] else { continue }
                 conversations[key]?.openTurns.removeAll { $0 == event.record.taskID }
             }
@@ -47,7 +47,12 @@ struct TurnOrder {
             try require(conversations[key]?.tokens[task.turn.token] ?? 0 > 0, "an ended or spent token sends")
             conversations[key]?.tokens[task.turn.token]? -= 1
             return .tokenUsed
-        case (.jobReported(let job), .task):
+        case (.childSpawned(let report), .done(1)) where report.hasTurn:
+            let key = report.turn.name.key
+            try require(keysByTask.updateValue(key, forKey: report.child.taskID) == nil, "a report has two turns")
+            conversations[key, default: Conversation()].openTurns.append(report.child.taskID)
+            return .reportAccepted
+        case (.jobReported(let job), .task) where job.hasConversation:
             let key = keysByTask[job.report.taskID] ?? ""
             var conversation = conversations[key] ?? Conversation()
             try require(conversation.openTurns.first == job.report.taskID, "a turn commits twice or out of order")

@@ -15,7 +15,7 @@ extension Process {
             raft.lastLog.index.rawValue < machine.index.rawValue + 16
         else { return }
         guard machine.agent(tenant: Self.tenant, id: Self.agent) != nil else { return propose(definition, for: nil) }
-        var commands = machine.leasedJobs.prefix(2).compactMap {
+        var commands = machine.leasedJobs.prefix(2).map {
             report(on: $0.task.key, lease: $0.record.lease.sha256)
         }
         if machine.jobCounts(tenant: Self.tenant, queue: Workload.queue).waiting > 0 {
@@ -51,15 +51,36 @@ extension Process {
     }
 
     /// A turn makes its own ID the state, and appends the state that it has read to the history.
-    private func report(on task: TaskKey, lease: Data) -> Command.OneOf_Body? {
-        guard let conversation = machine.turn(of: task)?.conversation else { return nil }
+    private func report(on task: TaskKey, lease: Data) -> Command.OneOf_Body {
+        if let child = child(of: task, lease: lease) { return .childSpawned(child) }
         var command = JobReported()
         command.leaseSha256 = lease
         command.report.taskID = task.id
         command.report.outcomeCode = .completed
+        guard let conversation = machine.turn(of: task)?.conversation else {
+            command.report.finish.outcomeCode = .completed
+            return .jobReported(command)
+        }
         command.conversation.state = Payload(bytes: task.id.utf8)
         command.conversation.items = [conversation.state.isEmpty ? TurnOrder.emptyState : conversation.state]
         return .jobReported(command)
+    }
+
+    /// Some turns start a detached job, which reports to the conversation.
+    private func child(of task: TaskKey, lease: Data) -> ChildSpawned? {
+        guard world.isDisturbed, let parent = machine.task(task), parent.record.children == 0,
+            world.random.workload.chance(perMille: parent.spec.isTurn ? 200 : 800)
+        else { return nil }
+        let report = message(to: parent.record.lineage.conversation.name, isBusy: false)
+        var command = ChildSpawned()
+        command.holder.taskID = task.id
+        command.holder.leaseSha256 = lease
+        command.name = "child"
+        command.child.taskID = "\(task.id)c"
+        command.child.isDetached = true
+        command.spec = report.spec
+        if parent.spec.isTurn { command.spec.isTurn = false } else { command.turn = report.turn }
+        return command
     }
 
     private func clientCommand() -> Command.OneOf_Body {
@@ -80,7 +101,10 @@ extension Process {
         case 2: return .conversationTokensEnded(.with { $0.name = name })
         case 3: return .conversationTokenCreated(token(for: name))
         case 4: return .tasksErased(.with { $0.taskIds = world.monitor.turnOrder.lastErasedTurns })
-        default: return .submitTask(message(to: name, isBusy: known?.queuedTurns.isEmpty == false))
+        default:
+            var command = message(to: name, isBusy: known?.queuedTurns.isEmpty == false)
+            command.turn.token = machine.conversationTokenIDs(of: name, tenant: Self.tenant).last ?? 0
+            return .submitTask(command)
         }
     }
 
@@ -114,7 +138,6 @@ extension Process {
         command.turn.name = name
         command.turn.message = Payload(bytes: "1".utf8)
         command.turn.ifBusyCode = isBusy ? .reject : .queue
-        command.turn.token = machine.conversationTokenIDs(of: name, tenant: Self.tenant).last ?? 0
         return command
     }
 }

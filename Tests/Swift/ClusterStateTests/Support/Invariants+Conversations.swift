@@ -33,7 +33,7 @@ extension Invariants {
         require("due", kept.due.elementsEqual(right.due))
         require("sums", kept.bytes == right.bytes && kept.queuedTurns == right.queuedTurns)
         let queues: [KeyPath<ConversationArchiveIndex, Ranking<UInt64>>] = [
-            \.unsaved, \.loading, \.releasable, \.byMark, \.byGeneration,
+            \.unsaved, \.loading, \.releasable, \.byMark, \.byGeneration, \.tentative,
         ]
         for queue in queues {
             require(
@@ -51,6 +51,9 @@ extension Invariants {
         for (_, row) in state.tables.conversations.rows where row.record.runningTurn != 0 {
             require("a lost one runs", state.awaitsLoad(row.record) || !state.isLost(row.record))
             require("a placeholder runs", !row.record.hasLoad || row.record.load.code != .placeholder)
+        }
+        for (_, row) in state.tables.conversations.rows where row.record.hasTentative && !row.record.hasErasure {
+            require("a tentative load is in use", state.awaitsLoad(row.record) || state.isLost(row.record))
         }
         for (task, _) in kept.turns {
             require("a deleted task has a message", !state.isDeleted(task))

@@ -18,7 +18,8 @@ function textOf(value: unknown): string {
 }
 
 function resultOf(task: Task | undefined): unknown {
-  return task?.status === "completed" ? Object.values(task.agent_results)[0]?.data : undefined;
+  const result = task?.status === "completed" ? Object.values(task.agent_results)[0] : undefined;
+  return result?.data_file ? "(The result is too large to show here. Download it from the task's page.)" : result?.data;
 }
 
 function costOf({ execution_metadata: { cost_usd, children_cost_usd } }: Task): number {
@@ -50,7 +51,7 @@ export function Turn({ turn: { number, task_id, sender, message, created_at } }:
       <ErrorNotice error={error} />
       <p className="row muted small">
         {task && task.status !== "completed" && <Badge status={task.status} />}
-        <span>Sent by {sender}</span>
+        <span>Reply to {sender}</span>
         <Time value={created_at} />
         {task && <span>{dollars(costOf(task))}</span>}
         <Link to={taskPath(task_id)}>Journal</Link>
