@@ -100,3 +100,17 @@ class Effects(list):
     def names(self):
         assert len({key for _, key in self}) == len(self)
         return sorted(name for name, _ in self)
+
+
+@pytest.fixture
+def converse(model, monkeypatch):
+    monkeypatch.setattr("amas._waits.parking.BUSY_SECONDS", 0.05)
+    model.narrates = False
+    with contextlib.ExitStack() as stack:
+
+        def start(function, interrupt=True):
+            environment = Environment(interrupt=interrupt, models_url=model.url, timeout=TIMEOUT, version="1")
+            stack.enter_context(environment).add(function, "agent", conversation=True)
+            return environment.conversation("agent", "key")
+
+        yield start

@@ -1,21 +1,15 @@
 """Each framework's memory in a conversation."""
 
 import asyncio
-import contextlib
 import json
 import operator
 import threading
 from typing import Annotated, TypedDict
 
-import agents
 import amas
-import pydantic_ai
 import pytest
 from amas.adapters._memory import ENDING
 from amas.adapters.langgraph import ConversationSaver
-from amas.adapters.openai_agents import ConversationSession
-from amas.adapters.pydantic_ai import Durability, gateway_model
-from amas.testing import Environment
 from harness import eventually
 from langchain_core.messages import HumanMessage, RemoveMessage
 from langgraph.channels.delta import DeltaChannel
@@ -24,80 +18,20 @@ from langgraph.func import entrypoint
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.graph.message import add_messages
 from langgraph.pregel._messages import _messages_delta_reducer
-from scripted import orders, script, text_of
+from memory_agents import (
+    FRAMEWORKS,
+    LOOK,
+    LOOK_AND_PAY,
+    graph_of,
+    last_prompt,
+    system_prompt,
+    thread,
+    with_openai,
+    with_openai_stream,
+    with_pydantic,
+    with_pydantic_stream,
+)
 from support import TIMEOUT, awaited_approval
-from support_agents import LangGraphSupport, OpenAISupport, Support
-
-
-def thread(name="main"):
-    return {"configurable": {"thread_id": name}}
-
-
-def pydantic_agent(effect, limit):
-    act = Support(effect).act
-    tools = [pydantic_ai.Tool(act, name=name, requires_approval=name == "pay") for name in ("look", "pay")]
-    durability = Durability(memory=True, memory_limit=limit)
-    return pydantic_ai.Agent(gateway_model(), system_prompt="Be brief.", tools=tools, capabilities=[durability])
-
-
-async def with_pydantic(ctx, effect, limit=None):
-    return (await pydantic_agent(effect, limit).run(ctx.message)).output
-
-
-async def with_pydantic_stream(ctx, effect):
-    async with pydantic_agent(effect, None).run_stream(ctx.message) as result:
-        return await result.get_output()
-
-
-async def with_openai(ctx, effect, limit=None):
-    session = ConversationSession(limit=limit)
-    return (await agents.Runner.run(OpenAISupport(effect).agent(), ctx.message, session=session)).final_output
-
-
-async def with_openai_stream(ctx, effect):
-    result = agents.Runner.run_streamed(OpenAISupport(effect).agent(), ctx.message, session=ConversationSession())
-    async for _ in result.stream_events():
-        pass
-    return result.final_output
-
-
-async def with_langgraph(ctx, effect):
-    graph = LangGraphSupport(effect).agent()
-    graph.checkpointer = ConversationSaver()
-    return (await graph.ainvoke({"messages": [ctx.message]}, thread()))["messages"][-1].text
-
-
-FRAMEWORKS = [with_pydantic, with_openai, with_langgraph]
-LOOK = script(orders("look", "a"))
-LOOK_AND_PAY = script(orders("look", "a"), orders("pay", "b"))
-
-
-@pytest.fixture
-def converse(model):
-    model.narrates = False
-    with contextlib.ExitStack() as stack:
-
-        def start(function, interrupt=True):
-            environment = Environment(interrupt=interrupt, models_url=model.url, timeout=TIMEOUT, version="1")
-            stack.enter_context(environment).add(function, "agent", conversation=True)
-            return environment.conversation("agent", "key")
-
-        yield start
-
-
-def last_prompt(model):
-    """The text of each message, or its tool call."""
-
-    def describe(message):
-        for call in message.get("tool_calls") or ():
-            return call["function"]["name"], json.loads(call["function"]["arguments"])
-        return text_of(message)
-
-    return [describe(message) for message in model.requests[-1].body["messages"]]
-
-
-def system_prompt(run):
-    return ["Be brief."] if run in (with_pydantic, with_pydantic_stream) else []
 
 
 @pytest.mark.parametrize("run", [*FRAMEWORKS, with_pydantic_stream, with_openai_stream])
@@ -157,11 +91,6 @@ def test_a_limit_keeps_whole_turns(converse, model, effects, run):
     assert last_prompt(model) == [*system_prompt(run), LOOK, ("look", {"order": "a"}), "<a>", "<a>", "Three."]
     chat.ask("Four.")
     assert last_prompt(model) == [*system_prompt(run), "Three.", reply, "Four."]
-
-
-def graph_of(state, node):
-    builder = StateGraph(state).add_node("node", node).add_edge(START, "node")
-    return builder.compile(checkpointer=ConversationSaver())
 
 
 @pytest.mark.parametrize("channel", [add_messages, DeltaChannel(_messages_delta_reducer), TranscriptChannel(list)])
@@ -266,14 +195,13 @@ def test_another_branch_can_change_the_state_while_a_tool_runs(converse, run):
 
 @pytest.mark.parametrize("run", [with_pydantic, with_openai])
 @pytest.mark.parametrize("is_approved", [True, False])
-def test_another_branch_goes_on_while_a_tool_awaits_approval(converse, effects, monkeypatch, run, is_approved):
+def test_another_branch_goes_on_while_a_tool_awaits_approval(converse, effects, run, is_approved):
     async def agent(ctx):
         async def listen():
             ctx.emit(await ctx.areceive("note"))
 
         return (await asyncio.gather(run(ctx, effects.record), listen()))[0]
 
-    monkeypatch.setattr("amas._waits.parking.BUSY_SECONDS", 0.05)
     turn = converse(agent).send(LOOK_AND_PAY)
     eventually(lambda: turn.approval, "the request")
     turn.send("note", "heard")

@@ -20,6 +20,8 @@ SUBJECT: str = "ctx.history"
 ITEM: str = "an item of ctx.history"
 # A loop from the end usually stops early.
 REVERSED_PAGE_ITEMS: int = 50
+# An item with this member changes what the items before it have built, so it is valid only at that index.
+POSITION: str = "$position"
 
 
 class History(Opaque, Sequence[Any]):
@@ -33,6 +35,8 @@ class History(Opaque, Sequence[Any]):
         self._stored: dict[int, bytes] = {}
         self._added: list[bytes] = []
         self._is_replaced: bool = False
+        # With this an adapter notices that what it has read no longer counts.
+        self._times_cleared: int = 0
         self._unknown: UnknownFields = UnknownFields(ITEM)
 
     def __len__(self) -> int:
@@ -79,12 +83,20 @@ class History(Opaque, Sequence[Any]):
 
     def replace(self, items: Iterable[object]) -> None:
         """Makes these items the whole history, for example a summary and the newest ones."""
-        self._added = self._encode(items)
+        encoded = self._encode(items)
+        for index, item in enumerate(map(json.loads, encoded)):
+            if isinstance(item, dict) and item.get(POSITION, index) != index:
+                raise NonRetryableError(
+                    "ctx.history has the changes to a graph's state, and each needs all items before it. "
+                    "Trim or summarise the messages in the graph, or call ctx.history.clear()."
+                )
+        self._added = encoded
         self._stored_length = 0
         self._is_replaced = True
 
     def clear(self) -> None:
         self.replace([])
+        self._times_cleared += 1
 
     def pop(self) -> Any:
         """Removes the newest item. If an earlier turn has added it, this replaces the history with the others."""
@@ -95,6 +107,10 @@ class History(Opaque, Sequence[Any]):
         else:
             self.replace(self[:-1])
         return item
+
+    def _add_json(self, items: Iterable[object]) -> None:
+        """For the package's own items, which it also adds before and after the agent runs."""
+        self._added.extend(map(encode, items))
 
     def _change(self) -> dict[str, Any]:
         change: dict[str, object] = {"append": [json.loads(item) for item in self._added]}

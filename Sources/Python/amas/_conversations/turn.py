@@ -12,6 +12,7 @@ from .._transport.endpoints import log
 from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.encoding import encode
 from ..errors import NonRetryableError
+from . import unfinished_runs
 from .history import History
 from .state import SUBJECT, StateGuard
 from .unknown_fields import UnknownFields
@@ -51,16 +52,21 @@ class Turn:
         self.message: Any = start["message"]
         self.unfinished: list[UnfinishedTurn] = [_unfinished(turn) for turn in start["unfinished_turns"]]
         self.history: History = History(attempt, executor, start["history_length"])
+        runs = [item for turn in start["unfinished_turns"] for item in _runs_of(turn)]
+        # They commit with this turn even if it starts no run.
+        self.history._add_json(unfinished_runs.within_limit(runs))
         self._unknown: UnknownFields = UnknownFields(SUBJECT)
         self.guard: StateGuard = StateGuard(attempt, self._unknown.load(self._first_state))
-        # True once an adapter has added the unfinished turns to its framework's memory.
-        self.has_recovered: bool = False
+        # The runs of frameworks that use the history, by their branches.
+        self.runs: dict[object, FrameworkMemory] = {}
         self.memory: FrameworkMemory | None = None
         self.memory_lock: threading.Lock = threading.Lock()
         attempt.around_function = self.guard.watching
 
     def change(self) -> dict[str, object]:
         """The field `conversation` of the completion."""
+        for run in list(self.runs.values()):
+            run.write_history()
         if self.memory:
             self.memory.write_history()
         change = self.history._change()
@@ -83,6 +89,12 @@ def _unfinished(turn: dict[str, Any]) -> UnfinishedTurn:
     return UnfinishedTurn(
         turn["task_id"], turn["status"], turn["sender"], turn["message"], checkpoints, turn["omitted_checkpoints"]
     )
+
+
+def _runs_of(turn: dict[str, Any]) -> list[dict[str, Any]]:
+    prefix = f"{ATTACHMENT_PREFIX}{unfinished_runs.TOPIC} "
+    notes = (entry["value"] for entry in turn["checkpoints"] if entry["name"].startswith(prefix))
+    return unfinished_runs.items_of(turn["task_id"], notes, has_failed=turn["status"] == "failed")
 
 
 def _check_size(encoded: bytes, limit: int, subject: str, remedy: str) -> None:

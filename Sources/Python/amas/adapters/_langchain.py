@@ -15,9 +15,10 @@ from langgraph.types import Command
 
 from ..context import current
 from ._langchain_outputs import OUTPUT, ResponseRecorder, StoredModel, count_again, muted, usage_in
-from ._memory import describe_call
+from ._langgraph_notes import GraphNotes, filters_results
 from ._public import showing_tool
 from ._recordings import Recording
+from ._run_notes import enclosing_notes, finish_call
 from ._runs import Unit, digest, label, refuse
 from ._shared_state import unchanged
 
@@ -27,8 +28,13 @@ MODEL_CALL: str = "model"
 FROM_TOOL: str = "_amas_from_tool"
 
 
-def generate(*args: Any, **kwargs: Any) -> Any:
-    unit = _model_call(*args, **kwargs)
+def generate(original: Original, model: object, messages: list[Any], /, *args: object, **kwargs: Any) -> Any:
+    def request() -> object:
+        if isinstance(notes := enclosing_notes(), GraphNotes):
+            notes.note_prompt(*notes.prompt_of_model(ensure_config(), messages))
+        return original(model, messages, *args, **kwargs)
+
+    unit = _model_call(request, messages)
     if not (callbacks := kwargs.get("run_manager")):
         return unit.run()
     recorder = ResponseRecorder(callbacks)
@@ -40,8 +46,15 @@ def generate(*args: Any, **kwargs: Any) -> Any:
     return result
 
 
-async def generate_async(*args: Any, **kwargs: Any) -> Any:
-    unit = _model_call(*args, **kwargs)
+async def generate_async(
+    original: Original, model: object, messages: list[Any], /, *args: object, **kwargs: Any
+) -> Any:
+    async def request() -> object:
+        if isinstance(notes := enclosing_notes(), GraphNotes):
+            await notes.note_prompt_async(*notes.prompt_of_model(ensure_config(), messages))
+        return await original(model, messages, *args, **kwargs)
+
+    unit = _model_call(request, messages)
     if not (callbacks := kwargs.get("run_manager")):
         return await unit.run_async()
     recorder = ResponseRecorder(callbacks)
@@ -78,9 +91,9 @@ def _check_direct_stream(model: object) -> None:
         )
 
 
-def _model_call(original: Original, model: object, messages: list[Any], /, *args: object, **kwargs: object) -> Unit:
+def _model_call(request: Callable[[], object], messages: list[Any]) -> Unit:
     contents = [message.content for message in messages]
-    unit = Unit(MODEL_CALL, lambda: original(model, messages, *args, **kwargs), digest(contents))
+    unit = Unit(MODEL_CALL, request, digest(contents))
     unit.repeats_callbacks = True
     return unit
 
@@ -95,8 +108,8 @@ def run_tool(original: Original, tool: Any, tool_input: object, *args: object, *
         with showing_tool(tool.name, arguments) as described:
             with _recording_tool() as outcome:
                 outcome["result"] = original(tool, tool_input, *args, **kwargs)
-            described.update(_describe(tool, arguments, outcome))
-        return outcome | described
+            described.update(_finish(tool, kwargs.get("tool_call_id"), arguments, outcome))
+        return outcome
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
     return _tool_result(unit, unit.run())
@@ -108,8 +121,8 @@ async def run_tool_async(original: Original, tool: Any, tool_input: object, *arg
         with showing_tool(tool.name, arguments) as described:
             with _recording_tool() as outcome:
                 outcome["result"] = await original(tool, tool_input, *args, **kwargs)
-            described.update(_describe(tool, arguments, outcome))
-        return outcome | described
+            described.update(_finish(tool, kwargs.get("tool_call_id"), arguments, outcome))
+        return outcome
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
     return _tool_result(unit, await unit.run_async())
@@ -136,7 +149,7 @@ def _declared_arguments(tool: Any, arguments: object) -> object:
     return {name: value for name, value in arguments.items() if name in declared}
 
 
-def _describe(tool: Any, arguments: object, outcome: dict[str, Any]) -> dict[str, object]:
+def _finish(tool: Any, call_id: object, arguments: object, outcome: dict[str, Any]) -> dict[str, object]:
     """Leaves out what is not for the model: artifacts and updates of the state."""
     if not current()._turn:
         return {}
@@ -144,7 +157,10 @@ def _describe(tool: Any, arguments: object, outcome: dict[str, Any]) -> dict[str
     if isinstance(result, Command):
         messages = result.update.get("messages") if isinstance(result.update, dict) else None
         result = messages[-1] if messages and isinstance(messages, list) else ""
-    return describe_call(tool.name, arguments, getattr(result, "content", result))
+    config = ensure_config()
+    message = notes.message_at_tool(config, call_id) if isinstance(notes := enclosing_notes(), GraphNotes) else None
+    output = getattr(result, "content", result)
+    return finish_call(tool.name, call_id, arguments, output, filters_results(config), message)
 
 
 def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:

@@ -5,11 +5,13 @@
 import asyncio
 import dataclasses
 import threading
+import weakref
 from typing import Any
 
 from langchain_core.runnables import ensure_config
 from langgraph._internal._config import patch_configurable
 from langgraph._internal._constants import CONF
+from langgraph.constants import START
 from langgraph.prebuilt import ToolNode
 from langgraph.pregel import _loop
 
@@ -19,17 +21,19 @@ from .._replay.identity import Identity
 from ..context import current
 from ._langchain import Original
 from ._langgraph_changes import GraphShape
-from ._langgraph_memory import ConversationBacked
+from ._langgraph_memory import ConversationBacked, turn_saver
+from ._langgraph_notes import RUN_KEY, GraphNotes
 from ._langgraph_threads import begin_conversation_run, claim_thread
 from ._runs import Run, digest, finished_checkpoint, label, restore, wrap
 
-RUN_KEY: str = "__amas_run"
 FINAL_STATES: tuple[str, ...] = ("done", "out_of_steps")
 
 
 class GraphRun(Run):
     def __init__(self, loop: Any) -> None:
         super().__init__()
+        self.loop: weakref.ref[Any] = weakref.ref(loop)
+        self.notes: GraphNotes | None = None
         self.channels: Any = loop.specs
         self.shape: GraphShape = GraphShape(loop)
         self._unchecked: list[tuple[Any, Entry]] = []
@@ -41,12 +45,29 @@ class GraphRun(Run):
         # The insides of the running nodes, by their paths. A `@task` belongs to the node that calls it.
         self.open_nodes: dict[object, Run] = {}
         if isinstance(loop.checkpointer, ConversationBacked):
-            begin_conversation_run(loop)
+            self.notes = begin_conversation_run(loop)
         elif loop.checkpointer and not loop.is_nested:
             claim_thread(loop.checkpointer, str(loop.config[CONF]["thread_id"]))
         loop.interrupt_before = ()
         loop.interrupt_after = ()
         loop.config = patch_configurable(loop.config, {RUN_KEY: self})
+
+    def _set_name(self, name: str) -> None:
+        super()._set_name(name)
+        if name and self.notes:
+            self.notes.begin(self)
+
+    def end_step(self, loop: Any) -> None:
+        for task in getattr(loop, "tasks", {}).values():
+            if self.notes and task.name == START:
+                self.notes.inputs.update(dict(task.writes))
+            elif self.notes:
+                self.notes.inputs.difference_update(dict(task.writes))
+
+    def note_exit(self, loop: Any, kind: type[BaseException] | None) -> None:
+        if self.notes:
+            self.notes.has_failed = bool(kind and issubclass(kind, Exception))
+            turn_saver(loop.checkpointer).end_run(self.notes, has_result=loop.status == "done")
 
     def take_over_jobs(self, loop: Any) -> None:
         """A graph submits a job whenever its reader waits. As the reader's own, they would vary in a replay."""
@@ -107,8 +128,10 @@ def watch_loops() -> None:
 
 
 def _tick(original: Original, loop: Any) -> Any:
+    if run := loop.config[CONF].get(RUN_KEY):
+        run.end_step(loop)
     has_step = original(loop)
-    if has_step and (run := loop.config[CONF].get(RUN_KEY)):
+    if has_step and run:
         run.begin_step(loop)
     return has_step
 
@@ -138,7 +161,11 @@ async def _enter_async(original: Original, loop: Any) -> Any:
 
 def _exit(original: Original, loop: Any, kind: type[BaseException] | None, *details: object) -> Any:
     run = loop.config[CONF].get(RUN_KEY)
-    is_suppressed = original(loop, kind, *details)
+    try:
+        is_suppressed = original(loop, kind, *details)
+    finally:
+        if run:
+            run.note_exit(loop, kind)
     if run and kind is GeneratorExit:
         run.cancellation.store()
     elif run and loop.status in FINAL_STATES:
@@ -148,7 +175,11 @@ def _exit(original: Original, loop: Any, kind: type[BaseException] | None, *deta
 
 async def _exit_async(original: Original, loop: Any, kind: type[BaseException] | None, *details: object) -> Any:
     run = loop.config[CONF].get(RUN_KEY)
-    is_suppressed = await original(loop, kind, *details)
+    try:
+        is_suppressed = await original(loop, kind, *details)
+    finally:
+        if run:
+            run.note_exit(loop, kind)
     if run and kind in (GeneratorExit, asyncio.CancelledError):
         await run.cancellation.store_async()
     elif run and loop.status in FINAL_STATES:

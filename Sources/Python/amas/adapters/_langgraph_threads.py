@@ -15,6 +15,7 @@ from .._replay.current import Inside, current_branch
 from .._transport.lease import Lease
 from ..context import Context, current
 from ._langgraph_memory import ConversationBacked, TurnSaver, turn_saver
+from ._langgraph_notes import GraphNotes
 from ._runs import digest, is_dry_replay, refuse, wrap
 
 CONVERSATION_THREAD: str = "a thread of a ConversationSaver"
@@ -32,20 +33,28 @@ def watch_savers() -> None:
     wrap(InMemorySaver, "delete_thread", _delete_thread)
     wrap(Pregel, "bulk_update_state", _update_state, "config")
     wrap(Pregel, "abulk_update_state", _update_state, "config")
+    wrap(Pregel, "get_state", _use_state, "config")
+    wrap(Pregel, "aget_state", _use_state, "config")
 
 
-def begin_conversation_run(loop: Any) -> None:
+def begin_conversation_run(loop: Any) -> GraphNotes | None:
     if not loop.is_nested:
         check_writable(current()._attempt, CONVERSATION_THREAD)
-        turn_saver(loop.checkpointer).begin_run(str(loop.config["configurable"]["thread_id"]), loop.specs)
-    elif not any(":" in part for part in loop.checkpoint_ns):
+        return turn_saver(loop.checkpointer).begin_run(str(loop.config["configurable"]["thread_id"]), loop)
+    if not any(":" in part for part in loop.checkpoint_ns):
         # Without a task's ID in its namespace, a subgraph continues its earlier runs, which a replay skips.
         refuse("a subgraph with checkpointer=True is not durable; keep its memory in the state of the parent graph")
+    return None
 
 
 def _update_state(original: Callable[..., Any], graph: Any, config: Any, *args: object, **kwargs: object) -> Any:
     if isinstance(graph.checkpointer, ConversationBacked):
         check_writable(current()._attempt, CONVERSATION_THREAD)
+    return _use_state(original, graph, config, *args, **kwargs)
+
+
+def _use_state(original: Callable[..., Any], graph: Any, config: Any, *args: object, **kwargs: object) -> Any:
+    if isinstance(graph.checkpointer, ConversationBacked):
         turn_saver(graph.checkpointer).note_graph(str(config["configurable"]["thread_id"]), graph.channels)
     return original(graph, config, *args, **kwargs)
 
@@ -80,6 +89,7 @@ def _delete_again(saver: Any, thread: str) -> None:
 def _delete_thread(original: Callable[..., None], saver: Any, thread_id: str) -> None:
     if isinstance(saver, ConversationBacked):
         check_writable(current()._attempt, CONVERSATION_THREAD)
+        turn_saver(saver).forget(str(thread_id))
     original(_saver_to_use(saver), thread_id)
     branch = current_branch()
     thread = str(thread_id)

@@ -6,20 +6,13 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from .._conversations.turn import UnfinishedTurn
-from .._values.conversion import to_plain_json
-from .._values.encoding import clean, encode
+from .._conversations.unfinished_runs import UNFINISHED, Json
 from ..context import current
 from ._runs import digest
 
-# The member of a tool's checkpoint that describes the call.
-CALL: str = "$tool_call"
-# Without these limits, one large unfinished turn would make every later turn fail too.
-TEXT_BYTES: int = 8 << 10
-RECOVERED_BYTES: int = 128 << 10
-# About what a framework adds to a pair of messages.
-OVERHEAD_BYTES: int = 512
 ENDING: str = "(This turn ended before its reply was complete.)"
+# Starts a history that was cut inside a turn. Some providers need a user's message before any response.
+BEGINNING: str = "(Earlier messages were removed.)"
 
 
 @dataclass(frozen=True)
@@ -30,44 +23,24 @@ class ToolCall:
     output: str
 
 
-@dataclass(frozen=True)
-class RecoveredTurn:
-    id: str
-    message: str
-    calls: list[ToolCall]
+def calls_of(run: Json) -> list[ToolCall]:
+    """The finished tool calls in the item of an unfinished run."""
+    return [
+        ToolCall(f"call_{digest(run[UNFINISHED], index)}", call["tool"], _arguments(call["arguments"]), call["output"])
+        for index, call in enumerate(run["calls"])
+    ]
 
 
-def describe_call(tool: str, arguments: object, output: object) -> dict[str, object]:
-    """More members for a tool's checkpoint. They are text, so that later code can read them whatever its classes."""
-    if not current()._turn:
-        return {}
-    return {CALL: {"tool": tool, "arguments": _text(arguments), "output": _text(output)}}
+def text_in(content: object) -> str:
+    """The text of a message's content, without its images and files."""
+    parts = content if isinstance(content, list | tuple) else [content]
+    texts = (part.get("text") if isinstance(part, dict) else part for part in parts)
+    return "\n".join(text for text in texts if isinstance(text, str))
 
 
-def take_unfinished_turns() -> list[RecoveredTurn]:
-    """Only an attempt's first caller outside of checkpoints gets them. The newest take precedence."""
-    context = current()
-    turn = context._require_turn()
-    if turn.has_recovered or context._attempt.branch().level.call:
-        return []
-    turn.has_recovered = True
-    recovered: list[RecoveredTurn] = []
-    room = RECOVERED_BYTES
-    for unfinished in reversed(turn.unfinished):
-        calls = _calls_of(unfinished)
-        # The message itself may be what a guardrail or the provider has rejected.
-        if unfinished.status == "failed" and not calls:
-            continue
-        message = _text(unfinished.message)
-        room -= len(encode(message)) + OVERHEAD_BYTES
-        if room < 0:
-            break
-        recovered.insert(0, RecoveredTurn(unfinished.task_id, message, []))
-        for call in reversed(calls):
-            room -= len(encode(vars(call))) + OVERHEAD_BYTES
-            if room >= 0:
-                recovered[0].calls.insert(0, call)
-    return recovered
+def foreign_item(item: object, reader: str, remedy: str = "Convert it with ctx.history.replace(...)") -> str:
+    kind = f"a dict with the keys {list(item)[:8]}" if isinstance(item, dict) else f"a {type(item).__name__}"
+    return f"ctx.history has an item that {reader} cannot read: {kind}. {remedy}, or call ctx.history.clear()."
 
 
 def check_limit(name: str, limit: int | None) -> None:
@@ -75,35 +48,26 @@ def check_limit(name: str, limit: int | None) -> None:
         raise ValueError(f"{name} is {limit!r}; it must be None or an integer of at least 1")
 
 
-async def newest_items(limit: int | None, starts_turn: Callable[[Any], bool]) -> list[Any]:
-    """Whole turns only, because a provider rejects a tool's result without its call. The last may exceed the limit."""
+async def newest_items(
+    limit: int | None, read: Callable[[list[Any]], list[Any]], starts_turn: Callable[[Any], bool]
+) -> list[Any]:
+    """`read` converts the end of the history to the framework's items. A limit leaves out whole turns only.
+
+    A provider rejects a tool's result without its call, so the last turn may exceed the limit.
+    """
     history = current().history
     count = limit or len(history)
     while True:
-        items = await history.alast(count)
-        if limit is None or len(history) <= limit:
+        items = read(await history.alast(count))
+        is_whole = count >= len(history)
+        if limit is None or (is_whole and len(items) <= limit):
             return items
-        if starts := [index for index, item in enumerate(items) if starts_turn(item)]:
-            return items[starts[0] if count == limit else starts[-1] :]
-        if count >= len(history):
+        starts = [index for index, item in enumerate(items) if starts_turn(item)]
+        if starts and len(items) >= limit:
+            return items[next((start for start in starts if len(items) - start <= limit), starts[-1]) :]
+        if is_whole:
             return items
         count *= 2
-
-
-def _calls_of(turn: UnfinishedTurn) -> list[ToolCall]:
-    """A finished tool stands for the tools of its sub-agent."""
-    described = {name: value[CALL] for name, value in turn.checkpoints.items() if _has_call(value)}
-    prefixes = tuple(f"{name}/" for name in described)
-    return [
-        ToolCall(f"call_{digest(turn.task_id, name)}", call["tool"], _arguments(call["arguments"]), call["output"])
-        for name, call in described.items()
-        if not name.startswith(prefixes)
-    ]
-
-
-def _has_call(value: object) -> bool:
-    call = value.get(CALL) if isinstance(value, dict) else None
-    return isinstance(call, dict) and all(isinstance(call.get(name), str) for name in ("tool", "arguments", "output"))
 
 
 def _arguments(text: str) -> dict[str, Any]:
@@ -111,12 +75,3 @@ def _arguments(text: str) -> dict[str, Any]:
         if isinstance(arguments := json.loads(text, parse_constant=str), dict):
             return arguments
     return {"input": text}
-
-
-def _text(value: object) -> str:
-    try:
-        text = value if isinstance(value, str) else encode(to_plain_json(value)).decode()
-    except (TypeError, ValueError, RecursionError):
-        text = str(value)
-    kept = clean(text, TEXT_BYTES)
-    return kept if len(kept) == len(text) else f"{kept} (truncated)"

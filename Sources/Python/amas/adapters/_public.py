@@ -6,12 +6,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..context import current
-from ._memory import CALL
 
 
 @contextlib.contextmanager
 def showing_tool(tool: str, arguments: object) -> Iterator[dict[str, Any]]:
-    """Use it inside the tool's checkpoint. The call has failed unless the block adds `describe_call`'s members."""
+    """Use it inside the tool's checkpoint. The call has failed unless the block adds `finish_call`'s members."""
     context = current()
     described: dict[str, Any] = {}
     if not context.is_public:
@@ -19,8 +18,8 @@ def showing_tool(tool: str, arguments: object) -> Iterator[dict[str, Any]]:
         return
     with context.tool_call(tool, _parsed(arguments), public=tool in context._public_tools.shown) as call:
         yield described
-        call.failed = CALL not in described
-        call.result = None if call.failed else _parsed(described[CALL]["output"])
+        call.failed = not described
+        call.result = None if call.failed else _parsed(described["output"])
 
 
 def _parsed(value: object) -> object:

@@ -5,8 +5,11 @@
 import contextlib
 import json
 from collections.abc import AsyncIterator, Callable
+from contextvars import ContextVar
 from typing import Any
 
+from pydantic import ValidationError
+from pydantic_ai.capabilities import AbstractCapability, Hooks
 from pydantic_ai.messages import (
     ModelMessagesTypeAdapter,
     ModelRequest,
@@ -18,8 +21,16 @@ from pydantic_ai.messages import (
     UserPromptPart,
 )
 
+from .._conversations.unfinished_runs import Json, is_unfinished_run
 from ..context import current
-from ._memory import ENDING, RecoveredTurn, describe_call, newest_items, take_unfinished_turns
+from ._memory import BEGINNING, ENDING, calls_of, foreign_item, newest_items, text_in
+from ._run_notes import RunNotes, finish_call
+from ._runs import Run, refuse
+
+# With these a capability can change or reject a tool's result.
+RESULT_HOOKS: tuple[str, ...] = ("after_tool_execute", "wrap_tool_execute")
+# The agent of the innermost run that uses the memory, and that run's notes.
+_remembering: ContextVar[tuple[object, RunNotes] | None] = ContextVar("amas_pydantic_ai_memory", default=None)
 
 
 @contextlib.asynccontextmanager
@@ -27,21 +38,44 @@ async def remembering(
     iterate: Callable[..., Any], agent: Any, prompt: object, options: dict[str, Any], limit: int | None
 ) -> AsyncIterator[Any]:
     """Takes the place of `Agent.iter`, through which all runs go."""
-    for turn in take_unfinished_turns():
-        _append(_messages_of(turn))
-    messages = ModelMessagesTypeAdapter.validate_json(json.dumps(await newest_items(limit, _starts_turn)))
-    if messages and not any(isinstance(part, SystemPromptPart) for part in messages[0].parts):
+    messages = await newest_items(limit, _read, _starts_turn)
+    if messages:
+        _repair(messages)
         # PydanticAI adds the system prompts only to an empty history.
         given = {name: options.get(name) for name in ("deps", "model")}
         if parts := await agent.system_prompt_parts(prompt=prompt, message_history=messages, **given):
             messages.insert(0, ModelRequest(parts))
-    async with iterate(agent, prompt, **{**options, "message_history": messages}) as run:
-        yield run
-    if run.result:
-        _append(run.result.new_messages())
+    notes = RunNotes()
+    outer = _remembering.get()
+    _remembering.set((agent, notes))
+    try:
+        with notes.running():
+            async with iterate(agent, prompt, **{**options, "message_history": messages}) as run:
+                yield run
+            if run.result:
+                _append(run.result.new_messages(), is_first=not messages)
+                notes.is_remembered = True
+    finally:
+        _remembering.set(outer)
 
 
-def describe_tool_call(tool: str, ctx: Any, stored: Any) -> dict[str, object]:
+def begin_notes(run: Run, agent: object) -> None:
+    """A guardrail may run another agent before the one that uses the memory has begun."""
+    if (pending := _remembering.get()) and pending[0] is agent and not pending[1].has_begun:
+        pending[1].begin(run)
+
+
+async def note_request(run: Run, ctx: Any) -> None:
+    """The hooks and history processors have run by now."""
+    turn = run.context._turn
+    if turn and isinstance(notes := turn.runs.get(run.branch), RunNotes):
+        parts = ctx.messages[-1].parts
+        message = "\n".join(text_in(part.content) for part in parts if isinstance(part, UserPromptPart))
+        results = {part.tool_call_id: part.content for part in parts if isinstance(part, ToolReturnPart)}
+        await notes.note_prompt_async(message, results)
+
+
+def finish_tool_call(tool: str, ctx: Any, stored: Any) -> dict[str, object]:
     """`stored` is PydanticAI's JSON for the outcome, which may also be a retry or a request for an approval."""
     if not (current()._turn and isinstance(stored, dict) and "result" in stored):
         return {}
@@ -50,7 +84,9 @@ def describe_tool_call(tool: str, ctx: Any, stored: Any) -> dict[str, object]:
         is_wrapped = output.get("kind") == "tool-return" or stored.get("kind") == "tool_return_with_raw_content"
         # The metadata of a `ToolReturn` is not for the model.
         output = output.get("return_value") if is_wrapped else output
-    return describe_call(tool, arguments_of_call(ctx), output)
+    capabilities: list[object] = []
+    ctx.root_capability.apply(capabilities.append)
+    return finish_call(tool, ctx.tool_call_id, arguments_of_call(ctx), output, any(map(_may_filter, capabilities)))
 
 
 def arguments_of_call(ctx: Any) -> object:
@@ -58,18 +94,56 @@ def arguments_of_call(ctx: Any) -> object:
     return next((part.args for part in parts if part.tool_call_id == ctx.tool_call_id), None) or {}
 
 
-def _append(messages: list[Any]) -> None:
-    current().history.extend(json.loads(ModelMessagesTypeAdapter.dump_json(messages)))
+def _repair(messages: list[Any]) -> None:
+    """The agent may have cut the history inside a turn. PydanticAI itself leaves out a result without its call."""
+    if getattr(messages[0], "model_name", None) or any(isinstance(part, ToolReturnPart) for part in messages[0].parts):
+        messages.insert(0, ModelRequest([UserPromptPart(BEGINNING)]))
+    if isinstance(messages[-1], ModelResponse) and messages[-1].tool_calls:
+        # PydanticAI adds the missing results of such a response.
+        messages[-1].state = "interrupted"
 
 
-def _starts_turn(message: dict[str, Any]) -> bool:
-    kinds = {part["part_kind"] for part in message["parts"]}
+def _append(messages: list[Any], is_first: bool) -> None:
+    items = json.loads(ModelMessagesTypeAdapter.dump_json(messages))
+    if items and is_first:
+        # Each run gets the system prompts of its own code.
+        items[0]["parts"] = [part for part in items[0]["parts"] if part["part_kind"] != "system-prompt"]
+    current().history.extend(items)
+
+
+def _may_filter(capability: object) -> bool:
+    kind = type(capability)
+    if kind is not Hooks and kind.__module__.startswith(("pydantic_ai.", "amas.")):
+        return False
+    return any(getattr(kind, hook) is not getattr(AbstractCapability, hook) for hook in RESULT_HOOKS)
+
+
+def _starts_turn(message: Any) -> bool:
+    kinds = {part.part_kind for part in message.parts}
     return "user-prompt" in kinds and kinds.isdisjoint({"tool-return", "retry-prompt"})
 
 
-def _messages_of(turn: RecoveredTurn) -> list[Any]:
-    messages = [ModelRequest([UserPromptPart(turn.message)])]
-    for call in turn.calls:
+def _read(items: list[Any]) -> list[Any]:
+    return [message for item in items for message in (_messages_of(item) if is_unfinished_run(item) else [_load(item)])]
+
+
+def _load(item: object) -> Any:
+    match item:
+        case str(text) | {"role": "user", "content": str(text)}:
+            return ModelRequest([UserPromptPart(text)])
+        case {"role": "system" | "developer", "content": str(text)}:
+            return ModelRequest([SystemPromptPart(text)])
+        case {"role": "assistant", "content": str(text), **others} if not others.get("tool_calls"):
+            return ModelResponse([TextPart(text)])
+    try:
+        return ModelMessagesTypeAdapter.validate_json(json.dumps([item]))[0]
+    except (TypeError, ValidationError):
+        refuse(foreign_item(item, "PydanticAI"))
+
+
+def _messages_of(run: Json) -> list[Any]:
+    messages = [ModelRequest([UserPromptPart(run["message"])])]
+    for call in calls_of(run):
         messages.append(ModelResponse([ToolCallPart(call.tool, call.arguments, call.id)]))
         messages.append(ModelRequest([ToolReturnPart(call.tool, call.output, call.id)]))
     return [*messages, ModelResponse([TextPart(ENDING)])]

@@ -62,7 +62,8 @@ with importing(PACKAGE):
     from ._langchain_outputs import OUTPUT, RESPONSES_KEY, count_again, has_output, stream_again, usage_in
     from ._langgraph_interrupts import answering
     from ._langgraph_memory import ConversationBacked
-    from ._langgraph_runs import RUN_KEY, GraphRun, title_of, watch_loops
+    from ._langgraph_notes import RUN_KEY, note_results_of_node
+    from ._langgraph_runs import GraphRun, title_of, watch_loops
     from ._langgraph_threads import watch_savers
     from ._recordings import Recording, items_before_failure, items_before_failure_async
     from ._runs import Run, Unit, diverge, refuse, wrap
@@ -192,6 +193,7 @@ class _Node:
         _check_approvals_reached(self.task.name)
         # Later nodes refer to messages by their IDs, which would otherwise be new in each replay.
         ensure_message_ids(self.run.channels, self.task.writes)
+        note_results_of_node(self.task)
         outcome["writes"] = [list(write) for write in self.task.writes if write[0] != RESUME]
         outcome["shape"] = self.run.shape.describe(self.task, outcome["writes"])
         if self._responses:

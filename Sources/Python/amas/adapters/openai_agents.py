@@ -13,7 +13,7 @@ import dataclasses
 import functools
 import itertools
 import json
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextvars import ContextVar
 from typing import Any
 
@@ -26,14 +26,14 @@ PACKAGE: str = "openai-agents"
 with importing(PACKAGE):
     import agents
     from agents.run import AgentRunner
-    from agents.run_internal import run_loop, tool_execution
+    from agents.run_internal import guardrails, run_loop, tool_execution
 
     from . import _gateway, _objects
-    from ._memory import describe_call
-    from ._openai_memory import ConversationSession
+    from ._openai_memory import ConversationSession, RunSession
     from ._openai_sessions import DurableSession, watch_sessions
     from ._public import showing_tool
     from ._recordings import Recording, items_before_failure_async, recordings_of
+    from ._run_notes import finish_call
     from ._runs import Run, Unit, digest, label, refuse, wrap
     from ._shared_state import tool_step
 
@@ -75,6 +75,7 @@ def _wrap_sdk() -> None:
     wrap(tool_execution._FunctionToolBatchExecutor, "_maybe_execute_tool_approval", _approve_tool, "tool_call")
     wrap(agents.tool, "maybe_invoke_function_tool_failure_error_function", _describe_error, "error")
     wrap(agents.ItemHelpers, "_convert_tool_output", _text_of_output)
+    wrap(guardrails, "run_single_input_guardrail", _run_guardrail)
     wrap(agents.Usage, "add", _record_usage, "other")
     watch_sessions()
 
@@ -83,11 +84,32 @@ class _AgentRun(Run):
     def __init__(self, name: str, *inputs: object) -> None:
         super().__init__()
         self.turn: int = 0
+        self.memory: RunSession | None = None
         # By the `id` of a tool's output: the output, and the text that the model got for it in an earlier attempt.
         self.texts: dict[int, tuple[object, str]] = {}
         self._cancel_later: Callable[[], None] | None = None
         # `run_streamed` is not async, so the run's first checkpoint is awaited later.
         self.begun: asyncio.Task[None] = asyncio.create_task(self.begin_async(name, *inputs))
+
+    def _set_name(self, name: str) -> None:
+        super()._set_name(name)
+        if name and self.memory:
+            self.memory.notes.begin(self)
+
+    def remembering(self) -> contextlib.AbstractContextManager[None]:
+        return self.memory.notes.running() if self.memory else contextlib.nullcontext()
+
+    def noting(self, items: list[Any], request: Callable[[], Awaitable[object]]) -> Callable[[], Awaitable[object]]:
+        """Returns the function for the checkpoint of a model's turn with these input items."""
+        if not (memory := self.memory):
+            return request
+        memory.prepare_request(items)
+
+        async def note_and_request() -> object:
+            await memory.note_request(items)
+            return await request()
+
+        return note_and_request
 
     def next_turn(self) -> str:
         self.turn += 1
@@ -133,6 +155,8 @@ def _durable_options(agent: Any, given: object, options: dict[str, Any]) -> Iter
     session = options.get("session")
     if session is not None and not isinstance(session, ConversationSession):
         session = DurableSession(session, run, run.begun)
+    elif session is not None and not run.branch.level.call:
+        session = run.memory = RunSession(session, len(agent.input_guardrails) + len(config.input_guardrails or ()))
     token = _running.set(run)
     try:
         yield {**options, "run_config": config, "session": session}
@@ -144,8 +168,12 @@ async def _run(original: Original, runner: object, starting_agent: object, input
     with _durable_options(starting_agent, input, options) as durable:
         run = _running.get()
         await run.begun
-        async with run.running(*FINAL_ERRORS):
-            return await original(runner, starting_agent, input, **durable)
+        with run.remembering():
+            async with run.running(*FINAL_ERRORS):
+                result = await original(runner, starting_agent, input, **durable)
+            if run.memory:
+                await run.memory.commit()
+        return result
 
 
 def _run_streamed(original: Original, runner: object, starting_agent: object, input: object, **options: Any) -> Any:
@@ -160,7 +188,17 @@ async def _start_streaming(original: Original, **options: Any) -> None:
     # Its error is raised inside the SDK's loop, which passes it to the reader.
     await asyncio.wait([run.begun])
     async with run.running(*FINAL_ERRORS, may_wait_at_end=False):
-        await original(**options)
+        with run.remembering():
+            await original(**options)
+            if run.memory and options["streamed_result"].final_output is not None:
+                await run.memory.commit()
+
+
+async def _run_guardrail(original: Original, *args: object, **kwargs: object) -> Any:
+    result = await original(*args, **kwargs)
+    if (run := _running.get(None)) and run.memory:
+        await run.memory.note_guardrail(result.output.tripwire_triggered)
+    return result
 
 
 def _record_usage(original: Original, usage: Any, other: Any) -> None:
@@ -174,18 +212,28 @@ def _get_model(original: Original, *args: object) -> Any:
     run = _running.get()
 
     async def get_response(*args: object, **kwargs: object) -> Any:
-        return await run.step(run.next_turn(), lambda: model.get_response(*args, **kwargs))
+        request = run.noting(_input_of(*args, **kwargs), lambda: model.get_response(*args, **kwargs))
+        return await run.step(run.next_turn(), request)
+
+    def stream_response(*args: object, **kwargs: object) -> AsyncIterator[Any]:
+        return _stream(run, _input_of(*args, **kwargs), lambda: model.stream_response(*args, **kwargs))
 
     durable = copy.copy(model)
     durable.get_response = get_response
-    durable.stream_response = lambda *args, **kwargs: _stream(run, lambda: model.stream_response(*args, **kwargs))
+    durable.stream_response = stream_response
     durable._cleanup_on_run_end = model._cleanup_on_run_end
     # A replayed turn sends no request that could report it.
     durable._reports_dispatch = lambda **_: False
     return durable
 
 
-async def _stream(run: _AgentRun, open_stream: Callable[[], AsyncIterator[Any]]) -> AsyncIterator[Any]:
+def _input_of(system_instructions: object, input: object, *_: object, **__: object) -> list[Any]:
+    return input if isinstance(input, list) else [{"role": "user", "content": input}]
+
+
+async def _stream(
+    run: _AgentRun, items: list[Any], open_stream: Callable[[], AsyncIterator[Any]]
+) -> AsyncIterator[Any]:
     """Yields the events as they arrive, but the last one only when the turn is stored. A replay yields the same."""
     live: asyncio.Queue[Any] = asyncio.Queue()
 
@@ -206,7 +254,7 @@ async def _stream(run: _AgentRun, open_stream: Callable[[], AsyncIterator[Any]])
             # The agent may have cancelled the turn because of these events.
             for event in itertools.takewhile(_is_partial, _events(await items_before_failure_async(name))):
                 live.put_nowait(event)
-            return await Unit(name, read).run_async()
+            return await Unit(name, run.noting(items, read)).run_async()
 
     turn = asyncio.create_task(take_turn(run.next_turn()))
     turn.add_done_callback(lambda _: live.put_nowait(None))
@@ -262,16 +310,18 @@ async def _invoke_tool(
             result = await original(function_tool=function_tool, context=context, arguments=arguments, **options)
             if current()._turn:
                 # The model gets the text of an object, which may hide some of its fields.
-                call.update(describe_call(function_tool.name, arguments, str(result.output)))
+                output = str(result.output)
+                is_filtered = bool(function_tool.tool_output_guardrails)
+                call.update(finish_call(function_tool.name, context.tool_call_id, arguments, output, is_filtered))
         try:
             if _objects.TAG in json.dumps(_objects.dump(result.output)):
                 # The text of an object changes when its class gains a field, and may be the input of the next run.
-                return {"result": result, "text": str(result.output), **call}
+                return {"result": result, "text": str(result.output)}
         except TypeError:
             if function_tool.output_json_schema is None:
                 # This is all that the model gets of such an object.
                 result = dataclasses.replace(result, output=str(result.output))
-        return {"result": result, **call}
+        return {"result": result}
 
     run = _running.get()
     title = run.tool_title(function_tool.name, context.tool_call_id, arguments)

@@ -46,7 +46,7 @@ with importing(PACKAGE):
 
     from ._memory import check_limit
     from ._public import showing_tool
-    from ._pydantic_memory import arguments_of_call, describe_tool_call, remembering
+    from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering
     from ._recordings import record
     from ._runs import Run, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
     from ._shared_state import tool_step
@@ -134,6 +134,7 @@ class Durability(BaseDurabilityCapability[Any]):
             refuse("Durability(memory=True) must be a capability of the agent, not of one run")
         run = Run()
         await run.begin_async(self.name, ctx.prompt, ctx.deps, _digest_of_history(ctx))
+        begin_notes(run, ctx.agent)
         outer = _running.get()
         _running.set((run, self))
         try:
@@ -198,15 +199,21 @@ class _Backend(JournalCallableOperationBackend[Any]):
             return await _call_tool(run, cache_key[0], body, ctx)
         if isinstance(operation_id, ModelRequestId):
             title = "turn"
+            body = functools.partial(_request, run, body, ctx)
         return await run.step(f"{title} {digest(ctx.tool_call_id) if ctx.tool_call_id else ctx.run_step}", body)
+
+
+async def _request(run: Run, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
+    await note_request(run, ctx)
+    return await body()
 
 
 async def _call_tool(run: Run, tool: str, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
     async def call() -> dict[str, object]:
         with showing_tool(tool, arguments_of_call(ctx)) as described:
             result = await body()
-            described.update(describe_tool_call(tool, ctx, result))
-        return {"result": result, **described}
+            described.update(finish_tool_call(tool, ctx, result))
+        return {"result": result}
 
     title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
     return (await tool_step(run, tool, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
