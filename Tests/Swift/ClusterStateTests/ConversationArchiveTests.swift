@@ -138,7 +138,7 @@ struct ConversationArchiveTests {
         }
         #expect(try [send("first"), send("refused")] == [nil, .stale])
         try setup.cluster.cancel("first")
-        try setup.cluster.settle(with: &setup.archive)
+        #expect(try setup.load().turn(ofMessage: 7) == 1)
         try setup.pass(minutes: 60)
         #expect(try send("late") == nil)
         #expect(try setup.load().lastTurn == 1)
