@@ -16,7 +16,7 @@ from amas.adapters.langgraph import ConversationSaver
 from amas.adapters.openai_agents import ConversationSession
 from harness import eventually
 from langchain.agents import create_agent
-from langchain.agents.middleware import PIIMiddleware
+from langchain.agents.middleware import PIIMiddleware, wrap_model_call, wrap_tool_call
 from langchain_core.tools import StructuredTool
 from langgraph.graph import START, MessagesState, StateGraph
 from memory_agents import (
@@ -27,6 +27,7 @@ from memory_agents import (
     pydantic_agent,
     system_prompt,
     thread,
+    with_langgraph,
     with_openai_stream,
     with_pydantic_stream,
 )
@@ -81,6 +82,9 @@ def test_a_caught_error_keeps_the_finished_calls(converse, model, run):
 
 @pytest.mark.parametrize("run", FRAMEWORKS)
 def test_a_cancelled_run_keeps_a_call_whose_sibling_was_unfinished(converse, model, run):
+    # LangChain's middleware for approvals wraps tool calls, and no model has got this result.
+    output = WITHHELD if run is with_langgraph else "<a>"
+
     async def agent(ctx):
         async def effect(order):
             if order == "slow":
@@ -88,14 +92,14 @@ def test_a_cancelled_run_keeps_a_call_whose_sibling_was_unfinished(converse, mod
             return "<a>"
 
         running = asyncio.create_task(run(ctx, effect))
-        await asyncio.to_thread(eventually, lambda: "<a>" in str(ctx._attempt.history.attachments.copy()), "the call")
+        await asyncio.to_thread(eventually, lambda: output in str(ctx._attempt.history.attachments.copy()), "the call")
         running.cancel()
         await asyncio.wait([running])
         await run(SimpleNamespace(message="Bye."), effect)
 
     message = script(orders("look", "a", "slow"))
     converse(agent, interrupt=False).ask(message)
-    assert last_prompt(model) == [*system_prompt(run), message, *LOOKED, ENDING, "Bye."]
+    assert last_prompt(model) == [*system_prompt(run), message, LOOKED[0], output, ENDING, "Bye."]
 
 
 @pytest.mark.parametrize("is_streamed", [False, True])
@@ -169,6 +173,33 @@ def test_what_the_framework_has_masked_stays_masked(converse, model, run):
     chat.ask("Bye.")
     mask = "[REDACTED_CARD]"
     assert last_prompt(model) == [message.replace("4111", mask), ("look", {"order": mask}), mask, ENDING, "Bye."]
+
+
+def test_what_a_wrapper_has_not_let_through_is_not_remembered(converse, model):
+    @wrap_model_call
+    def classify(request, handler):
+        if request.messages[-1].text == "Undecided.":
+            request.model.invoke(request.messages)
+            amas.current().request_approval("check")
+        return handler(request)
+
+    @wrap_tool_call
+    def review(request, handler):
+        result = handler(request)
+        amas.current().request_approval("check")
+        return result
+
+    tools = [StructuredTool.from_function(lambda order: "4111", name="look", description="Looks.")]
+    middleware = [classify, review]
+    graph = create_agent(
+        langgraph_adapter.gateway_model(), tools, middleware=middleware, checkpointer=ConversationSaver()
+    )
+    chat = converse(lambda ctx: bool(graph.invoke({"messages": [ctx.message]}, thread())), interrupt=False)
+    look = script(orders("look", "a"))
+    for message in "Undecided.", look:
+        chat.send(message).cancel()
+    chat.ask("Bye.")
+    assert last_prompt(model) == [look, ("look", {"order": "a"}), WITHHELD, ENDING, "Bye."]
 
 
 def test_a_run_is_remembered_in_its_own_thread(converse, model):

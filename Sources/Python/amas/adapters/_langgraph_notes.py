@@ -3,6 +3,7 @@
 # mypy: disable-error-code="import-not-found, misc, no-any-return"
 
 import contextlib
+import inspect
 import json
 from typing import Any
 
@@ -18,6 +19,8 @@ from ._run_notes import RunNotes, enclosing_notes, finish_call
 MESSAGES: str = "messages"
 RUN_KEY: str = "__amas_run"
 ROLES: dict[str, str] = {"human": "user", "ai": "assistant"}
+TOOL_WRAPPERS: tuple[str, ...] = ("_wrap_tool_call", "_awrap_tool_call")
+MODEL_WRAPPERS: tuple[str, ...] = ("wrap_model_call_handler", "awrap_model_call_handler")
 
 
 class GraphNotes(RunNotes):
@@ -42,7 +45,9 @@ class GraphNotes(RunNotes):
         if node != ("langchain_create_agent", "model"):
             return None, {}
         results = {message.tool_call_id: message.content for message in messages if isinstance(message, ToolMessage)}
-        return (self._message_in(messages) or None) if _loop_of(config) is self._loop else None, results
+        if _loop_of(config) is not self._loop or _wraps_model(self._loop):
+            return None, results
+        return self._message_in(messages) or None, results
 
     def message_at_tool(self, config: Any, call_id: object) -> str | None:
         """Reads the innermost graph, which may have masked it. A guardrail may call a tool too, but without a model."""
@@ -86,7 +91,16 @@ def note_results_of_node(task: Any) -> None:
 def filters_results(config: Any) -> bool:
     """Whether middleware can change a tool's result before the model gets it."""
     loop = _loop_of(config)
-    return bool(loop) and any(name.endswith(".before_model") for name in loop.nodes)
+    nodes = loop.nodes if loop else {}
+    has_wrapper = any(getattr(node.bound, name, None) for node in nodes.values() for name in TOOL_WRAPPERS)
+    return has_wrapper or any(name.endswith(".before_model") for name in nodes)
+
+
+def _wraps_model(loop: Any) -> bool:
+    """Whether `create_agent` has middleware inside its model's node, which may call a classifier there."""
+    node = loop.nodes["model"].bound
+    captured = {**inspect.getclosurevars(node.func).nonlocals, **inspect.getclosurevars(node.afunc).nonlocals}
+    return any(captured.get(name, True) for name in MODEL_WRAPPERS)
 
 
 def without_runs(values: Json, runs: list[GraphNotes]) -> Json:
