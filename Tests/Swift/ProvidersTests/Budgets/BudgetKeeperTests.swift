@@ -3,7 +3,9 @@ import Testing
 
 @testable import Providers
 
-@Suite("Budgets that three nodes share", .timeLimit(.minutes(5)))
+/// These tests compute for seconds, which on the concurrency pool would make other tests' requests time out.
+@MainActor
+@Suite("Budgets that three nodes share", .serialized, .timeLimit(.minutes(5)))
 struct BudgetKeeperTests {
     private let limit = BudgetSimulation.limit
 
