@@ -13,7 +13,7 @@ import amas
 from harness import NODES, Cluster, Failure, eventually, log, print_figure, running_cluster
 from harness.archive import settle
 from options import arguments
-from small_task import metric, node_usage
+from small_task import metric
 
 EARLY_TURN = 5
 LATE_TURN = 5_000
@@ -83,7 +83,10 @@ def evict_all(cluster: Cluster) -> None:
 
 
 def print_memory(cluster: Cluster, name: str) -> None:
-    print_figure(f"conversations_node_memory_{name}", node_usage(cluster)[0] / len(NODES) / 1e6, "MB")
+    """Leaves out the pages of the executable, which the kernel may drop between two readings."""
+    reports = [Path(f"/proc/{cluster.pid(node)}/status").read_text() for node in NODES]
+    kibibytes = [int(report.partition("RssAnon:")[2].split()[0]) for report in reports]
+    print_figure(f"conversations_node_memory_{name}", statistics.mean(kibibytes) * 1024 / 1e6, "MB")
 
 
 def measure_idle(cluster: Cluster, client: amas.Client, count: int) -> None:
