@@ -22,10 +22,15 @@ struct HedgeAllowance: Sendable {
     /// Whether there is enough for another one.
     var isLeft: Bool { hundredths >= 100 }
 
-    /// A request that may otherwise time out can borrow the rest of one hedge.
-    var allowsTakeover: Bool { hundredths > 0 }
+    /// Checks and spends in one step, so that two requests cannot both get the last hedge.
+    /// - Parameter mayBorrow: a request that may otherwise time out can borrow the rest of one hedge.
+    mutating func take(mayBorrow: Bool) -> Bool {
+        guard mayBorrow ? hundredths > 0 : isLeft else { return false }
+        spend()
+        return true
+    }
 
-    /// The overtaken call has timed out, so the second one was a failover.
+    /// The second call did not start, or was a failover because the first one has timed out.
     mutating func refund() { hundredths = min(hundredths + 100, Self.most) }
 
     mutating func spend() { hundredths = max(hundredths - 100, -Self.most) }

@@ -62,13 +62,15 @@ extension ProviderRouter {
                 if hangCheck?.asked !== asked.last { hangCheck = nil }
                 let leavesHangingCall = hangCheck?.isConfirmed == true && state.withLock { $0.hedges.allowsFailover }
                 let needsAllowance = !isAlone && !leavesHangingCall
-                if needsAllowance, !state.withLock({ isHedge ? $0.hedges.isLeft : $0.hedges.allowsTakeover }) {
+                if needsAllowance, !state.withLock({ $0.hedges.take(mayBorrow: !isHedge) }) {
                     if !isHedge, hangCheck == nil, settings.hedgePercent > 0 {
                         hangCheck = asked.last.map { HangCheck($0, router: self, until: call.end) }
                     }
                     plan.staysAlone(position)
                     continue
                 }
+                var holdsUnusedHedge = needsAllowance
+                defer { if holdsUnusedHedge { state.withLock { $0.hedges.refund() } } }
                 var grant = AttemptFunding.Grant()
                 if funding != nil {
                     guard let provider = providers.first(where: { $0.id == id })?.serving(call.chosenModel(at: id))
@@ -103,7 +105,7 @@ extension ProviderRouter {
                 switch admit(id, call, hasFullTime: hasFullTime, until: end) {
                 case .admitted(let provider, let pass, let deadlines):
                     if needsAllowance {
-                        state.withLock { $0.hedges.spend() }
+                        holdsUnusedHedge = false
                         hooks.observe(.hedge)
                     }
                     if leavesHangingCall, let hanging = asked.last {
