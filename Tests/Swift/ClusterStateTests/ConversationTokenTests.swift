@@ -109,7 +109,7 @@ private struct TokenRun {
     /// The token of each task.
     private(set) var payers: [String: UInt64] = [:]
     private var created: [UInt64] = [0]
-    /// Of the tokens that no command has ended.
+    /// Covers only the tokens that no command has ended.
     private var names: [UInt64: ConversationName] = [:]
     private var spent: [UInt64: UInt64] = [:]
     private var cluster: Cluster

@@ -27,7 +27,7 @@ public enum ConversationLimits {
     static let residentBytes: UInt64 = 1 << 20
     static let residentBytesUnderPressure: UInt64 = 64 << 10
     static let pinMilliseconds: UInt64 = 10_000
-    /// Of each kind: evicted, lost and deleted.
+    /// The limit applies to evicted, lost and deleted conversations separately.
     static let tombstones = 50_000
     public static let historyGaps = 32
     static let conversationsPerBatch = 256

@@ -4,7 +4,7 @@
 /// The defaults are far above what people and their programs do, and low enough that nobody keeps the others waiting.
 /// The operator's own key has no limit.
 public struct RateLimits: Equatable, Sendable {
-    /// Of one conversation token, on all routes together.
+    /// The limit for one conversation token, on all routes together.
     private static let conversationTokenRequests = 600
 
     public var reads = 60_000

@@ -21,7 +21,7 @@ extension ConversationStore {
             .decoded { row throws(PostgresError) in (try row.decode("key_id"), try row.decode("total")) }
     }
 
-    /// Seals one page of the rows that another key than `keyID` seals. A row that has changed meanwhile is left alone.
+    /// Re-encrypts one page of the rows whose key is not `keyID`. It skips a row that has changed meanwhile.
     /// - Parameter cursor: the `next` of the previous page. Any other text starts at the first row.
     public func reseal(after cursor: String, exceptKey keyID: String, in state: ClusterState) async throws
         -> ResealedPage
