@@ -20,6 +20,7 @@ from ._checkpoints.patches import Patches
 from ._checkpoints.scopes import Scope
 from ._checkpoints.steps import Steps
 from ._conversations.history import History
+from ._conversations.state import check_writable
 from ._conversations.turn import Turn, UnfinishedTurn
 from ._digests.fingerprint import Opaque
 from ._operations import Selected
@@ -105,7 +106,7 @@ class Context(Opaque):
     @property
     def state(self) -> dict[str, Any]:
         """The conversation's state. Its changes commit with the turn's result. It is read-only inside a checkpoint."""
-        return self._require_turn().guard.visible_state()
+        return self._require_turn().state
 
     @state.setter
     def state(self, content: dict[str, Any]) -> None:
@@ -126,6 +127,15 @@ class Context(Opaque):
     def unfinished_turns(self) -> list[UnfinishedTurn]:
         """The turns that have failed or were cancelled since the last completed one, oldest first."""
         return self._require_turn().unfinished
+
+    def withhold_message(self) -> None:
+        """Call it before a framework's run if a check of the message may finish after the model has got it.
+
+        If such a run ends without a result, the memory gets only the names of its finished tools.
+        """
+        turn = self._require_turn()
+        check_writable(self._attempt, "what a conversation remembers")
+        turn.withholds_message = True
 
     @property
     def base_url(self) -> str:

@@ -183,7 +183,7 @@ def test_another_branch_can_change_the_state_while_a_tool_runs(converse, run):
 
         def change():
             barrier.wait()
-            cart.append(1)
+            ctx.state["cart"] = [*cart, 1]
             barrier.wait()
 
         await asyncio.gather(asyncio.to_thread(change), run(ctx, effect))

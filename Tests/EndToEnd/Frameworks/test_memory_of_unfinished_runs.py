@@ -9,9 +9,9 @@ from typing import Annotated, TypedDict
 import agents
 import amas
 import pytest
-from amas._conversations.unfinished_runs import RECOVERED_BYTES, WITHHELD, within_limit
+from amas._conversations.unfinished_runs import PARTIAL, RECOVERED_BYTES, WITHHELD, within_limit
 from amas.adapters import langgraph as langgraph_adapter
-from amas.adapters._memory import ENDING
+from amas.adapters._memory import ENDING, OMISSION
 from amas.adapters.langgraph import ConversationSaver
 from amas.adapters.openai_agents import ConversationSession
 from harness import eventually
@@ -31,7 +31,7 @@ from memory_agents import (
     with_openai_stream,
     with_pydantic_stream,
 )
-from pydantic_ai.capabilities import AbstractCapability
+from pydantic_ai.capabilities import AbstractCapability, Hooks
 from scripted import orders, script
 from support_agents import LangGraphSupport, OpenAISupport, Support
 
@@ -289,3 +289,59 @@ def test_texts_are_shortened_before_calls_are_left_out():
     assert [len(run["calls"]) for run in runs] == [20] * 16
     assert runs[-1]["calls"][-1] == call
     assert len(json.dumps(runs)) < RECOVERED_BYTES
+    assert not any(PARTIAL in run for run in runs)
+    assert within_limit([{"message": "Look.", "calls": [call] * 2000}])[0][PARTIAL]
+
+
+@pytest.mark.parametrize("run", FRAMEWORKS)
+def test_the_model_learns_that_calls_may_be_missing(converse, model, run):
+    chat = converse(lambda ctx: run(ctx, failing), interrupt=False)
+    chat.send(LOOK_TWICE)
+    for _ in range(16):
+        chat.send(script(orders("pay", "b"))).cancel()
+    chat.ask("Bye.")
+    assert last_prompt(model).count(f"{ENDING} {OMISSION}") == 1
+
+
+def test_a_graph_without_messages_reports_the_calls_that_it_lacks(converse, caplog):
+    look = StructuredTool.from_function(failing, name="look", description="Looks.")
+
+    class State(TypedDict):
+        orders: str
+
+    def node(state):
+        for order in state["orders"].split():
+            look.invoke({"order": order})
+
+    graph = graph_of(State, node)
+    chat = converse(lambda ctx: graph.invoke({"orders": ctx.message}, thread()), interrupt=False)
+    chat.send("a bad")
+    chat.ask("")
+    assert "an unfinished run has called ['look']" in caplog.text
+
+
+async def checked_by_a_capability(ctx, effect):
+    async def check(_, *, handler):
+        return await handler()
+
+    await pydantic_agent(effect, None, Hooks(run=check)).run(ctx.message)
+
+
+async def checked_by_a_node(ctx, effect):
+    builder = StateGraph(MessagesState).add_node("agent", LangGraphSupport(effect).agent())
+    builder.add_node("check", lambda _: None).add_edge(START, "agent").add_edge(START, "check")
+    await builder.compile(checkpointer=ConversationSaver()).ainvoke({"messages": [ctx.message]}, thread())
+
+
+@pytest.mark.parametrize("run", [*FRAMEWORKS, checked_by_a_capability, checked_by_a_node])
+def test_a_message_is_withheld_if_its_check_runs_beside_the_model(converse, run):
+    async def agent(ctx):
+        if run in FRAMEWORKS:
+            ctx.withhold_message()
+        await run(ctx, failing)
+
+    chat = converse(agent, interrupt=False)
+    chat.send(script(orders("look", "unchecked"), orders("pay", "b"))).cancel()
+    chat.ask("Bye.")
+    assert chat.history()[0]["calls"] == [{"tool": "look", "arguments": "{}", "output": WITHHELD}]
+    assert "unchecked" not in json.dumps(chat.history())

@@ -168,10 +168,10 @@ def test_a_parallel_checkpoint_cannot_change_a_value_of_an_earlier_turn(converse
         assert "read-only" in chat.send(name).error
 
 
-@pytest.mark.parametrize("path", ["class", "module", "variable"])
+@pytest.mark.parametrize("path", ["class", "module", "library", "variable"])
 def test_a_parallel_change_through_a_global_is_found(converse, path):
     variable = contextvars.ContextVar("cart")
-    holder = type("Holder", (), {}) if path == "class" else types.ModuleType("holder")
+    holder = type("Holder", (), {}) if path == "class" else types.ModuleType("json" if path == "library" else "a")
 
     async def agent(ctx):
         holder.cart = ctx.state["cart"] = []
@@ -218,6 +218,33 @@ def test_a_rollback_keeps_the_fields_of_the_newer_version(converse, monkeypatch,
     assert "Order.coupon" in caplog.text
 
 
+def test_a_rollback_keeps_fields_in_sets_and_reports_copies(converse, monkeypatch, caplog):
+    def deploy(*names):
+        order = make_dataclass("Order", [(name, int, 0) for name in names], frozen=True)
+        for kind in order, make_dataclass("Customer", [("orders", frozenset[order])]):
+            kind.__module__ = __name__
+            monkeypatch.setitem(globals(), kind.__name__, kind)
+
+    def agent(ctx):
+        if ctx.turn == 1:
+            ctx.state.update(orders={Order(1, 5), Order(2, 6)}, customer=Customer(frozenset({Order(3, 7)})))
+            ctx.history.append(Order(4, 8))
+        ctx.state["orders"].add(Order())
+        ctx.history.replace([copy.copy(ctx.history[0]) if ctx.message == "copy" else ctx.history[0]])
+        orders = [*ctx.state["orders"], *ctx.state["customer"].orders, *ctx.history]
+        return sorted(getattr(order, "coupon", 0) for order in orders)
+
+    chat = converse(agent)
+    for names in ("count", "coupon"), ("count",), ("count", "coupon"):
+        deploy(*names)
+        coupons = chat.ask("")
+    assert coupons == [0, 5, 6, 7, 8]
+    assert "Order.coupon" not in caplog.text
+    deploy("count")
+    chat.ask("copy")
+    assert "Order.coupon" in caplog.text
+
+
 def test_a_validator_migrates_a_field_once(converse, monkeypatch):
     class Renamed(pydantic.BaseModel):
         joined: datetime.date
@@ -255,17 +282,23 @@ def test_a_branch_changes_the_state_while_a_checkpoint_reads_it(converse):
             copy.deepcopy(ctx.state)["own"] = 1
             has_read.set()
             await writer
-            return ctx.state
+            if ctx.message == "the new value":
+                ctx.state["cart"].append(2)
+            return cart
 
         async def write():
             await has_read.wait()
-            cart.append(1)
+            if ctx.message == "in place":
+                cart.append(1)
+            ctx.state["cart"] = [*cart, 1]
 
         writer = asyncio.create_task(write())
         return await ctx.astep("read", read)
 
     chat = converse(agent)
-    assert (chat.ask(""), chat.state()) == ({"cart": []}, {"cart": [1]})
+    assert (chat.ask(""), chat.state()) == ([], {"cart": [1]})
+    for message in "in place", "the new value":
+        assert "ctx.state['cart'] has changed in place" in chat.send(message).error
 
 
 def test_busy_and_unfinished_turns(converse):

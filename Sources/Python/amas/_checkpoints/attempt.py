@@ -75,7 +75,7 @@ class Attempt:
         # What must be stored before the completion is sent.
         self.before_completion: Callable[[], object] | None = None
         # Encloses each call of a checkpoint's function. A turn checks its state with it.
-        self.around_function: Callable[[Call, object], contextlib.AbstractContextManager[object]] = _unwatched
+        self.around_function: Callable[[Call], contextlib.AbstractContextManager[object]] = _unwatched
         self.is_reported: bool = False
         self.is_closed: bool = False
         self.settle_seconds: float = settle_seconds
@@ -232,5 +232,5 @@ def attempt_of(branch: Branch) -> Attempt:
     return attempt
 
 
-def _unwatched(call: Call, function: object) -> contextlib.AbstractContextManager[object]:
+def _unwatched(call: Call) -> contextlib.AbstractContextManager[object]:
     return contextlib.nullcontext()

@@ -179,7 +179,7 @@ class Steps:
         failures = 0
         while True:
             try:
-                with self._level(call, function):
+                with self._level(call):
                     value = function()
             except Exception as error:
                 failures += 1
@@ -252,7 +252,7 @@ class Steps:
         failures = 0
         while True:
             try:
-                with self._level(call, function):
+                with self._level(call):
                     pending = function()
                     return await pending if inspect.isawaitable(pending) else pending
             except Exception as error:
@@ -280,10 +280,10 @@ class Steps:
             call.needs_reservation = level.is_parallel or is_reordered or self._attempt.guard.is_strict
 
     @contextlib.contextmanager
-    def _level(self, call: Call, function: object) -> Iterator[None]:
+    def _level(self, call: Call) -> Iterator[None]:
         level = call.level = Level(self._attempt, call)
         try:
-            with Inside(level.root), self._attempt.around_function(call, function):
+            with Inside(level.root), self._attempt.around_function(call):
                 yield
         finally:
             level.is_open = False

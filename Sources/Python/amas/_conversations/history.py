@@ -116,6 +116,7 @@ class History(Opaque, Sequence[Any]):
         change: dict[str, object] = {"append": [json.loads(item) for item in self._added]}
         if self._is_replaced:
             change["replace"] = True
+            self._unknown.warn_of_dropped(SUBJECT)
         return change
 
     def _encode(self, items: Iterable[object]) -> list[bytes]:

@@ -1,7 +1,6 @@
 """`ctx.state`, and the checks that keep a checkpoint's function from changing it."""
 
 import contextlib
-import copy
 import functools
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -10,9 +9,10 @@ from .._checkpoints.attempt import Attempt
 from .._replay.tree import Call
 from ..errors import NonRetryableError
 from . import values
-from .references import NestedValues, reaches
 
 SUBJECT: str = "ctx.state"
+# The key, the value and its JSON, by the value's `id`. The reference keeps that from being reused.
+Snapshots = dict[int, tuple[str, object, bytes | None]]
 
 
 def check_writable(attempt: Attempt, subject: str) -> None:
@@ -31,7 +31,9 @@ def _checked(method: Callable[..., Any]) -> Any:
     @functools.wraps(method)
     def change(state: "State", /, *args: object, **kwargs: object) -> Any:
         check_writable(state._attempt, SUBJECT)
-        return method(state, *args, **kwargs)
+        result = method(state, *args, **kwargs)
+        state._watch_new_values()
+        return result
 
     return change
 
@@ -42,6 +44,8 @@ class State(dict[str, Any]):
     def __init__(self, attempt: Attempt, content: dict[str, Any]) -> None:
         super().__init__(content)
         self._attempt: Attempt = attempt
+        # For each checkpoint whose function is running.
+        self._watched: dict[Call, Snapshots] = {}
 
     def __reduce__(self) -> tuple[Any, ...]:
         """A copy is an ordinary dictionary."""
@@ -56,53 +60,42 @@ class State(dict[str, Any]):
     setdefault = _checked(dict.setdefault)
     update = _checked(dict.update)
 
-
-class StateGuard:
-    """Finds a change to a nested value by comparing the state before and after a checkpoint's function.
-
-    Other branches may rightly change the state meanwhile. A function that runs beside any therefore reads a copy,
-    and of the original only the objects to which it has a reference must stay as they are.
-    """
-
-    def __init__(self, attempt: Attempt, content: dict[str, Any]) -> None:
-        self.state: State = State(attempt, content)
-        self._attempt: Attempt = attempt
-        # For each running function: the state that it sees, and the JSON that this must keep.
-        self._views: dict[Call, tuple[State, bytes | None]] = {}
-
-    def visible_state(self) -> State:
-        call = self._attempt.branch().level.call
-        if not call:
-            return self.state
-        with self._attempt.lease.lock:
-            if call not in self._views:
-                view = State(self._attempt, copy.deepcopy(self.state))
-                self._views[call] = view, _snapshot(view)
-            return self._views[call][0]
-
     @contextlib.contextmanager
-    def watching(self, call: Call, function: object) -> Iterator[None]:
-        fork = call.branch.last_fork
-        is_alone = call.branch is self._attempt.top.root and not (fork and fork.is_running)
+    def _watching(self, call: Call) -> Iterator[None]:
+        """No value may change in place while a function runs, because it cannot be known which branch changed it."""
+        watched: Snapshots = {}
         # The package's own calls run no code of the agent.
-        nested = NestedValues(self.state.values() if call.has_key and not is_alone else ())
-        if is_alone:
-            self._views[call] = self.state, _snapshot(self.state)
+        if call.has_key:
+            self._watched[call] = watched
+            self._watch_new_values()
         try:
             yield
         finally:
-            view, before = self._views.pop(call, (None, None))
-            if view is not None and _snapshot(view) != before:
-                # The change has happened, so the agent must not catch this and go on.
-                self._attempt.suspend(_read_only(SUBJECT, call))
-            if reaches(function, nested.changed(), self._attempt.package):
-                advice = "If another branch has made the change, give the function a copy of the value."
-                self._attempt.suspend(NonRetryableError(f"{_read_only(SUBJECT, call)} {advice}"))
+            self._watched.pop(call, None)
+            for key, value, before in list(watched.values()):
+                if _snapshot(value) != before:
+                    # The change has happened, so the agent must not catch this and go on.
+                    self._attempt.suspend(
+                        NonRetryableError(
+                            f"{_read_only(SUBJECT, call)} ctx.state[{key!r}] has changed in place. "
+                            "If a parallel branch did that, let it assign a new value to the key instead."
+                        )
+                    )
+
+    def _watch_new_values(self) -> None:
+        if not (running := list(self._watched.values())):
+            return
+        for key, value in dict(self).items():
+            is_scalar = type(value) in (str, int, float, bool)
+            if not is_scalar and any(id(value) not in watched for watched in running):
+                snapshot = key, value, _snapshot(value)
+                for watched in running:
+                    watched.setdefault(id(value), snapshot)
 
 
-def _snapshot(state: State) -> bytes | None:
+def _snapshot(value: object) -> bytes | None:
     """Only the state at the end of the turn has to be storable."""
     try:
-        return values.dump(state, SUBJECT)
+        return values.dump(value, SUBJECT)
     except NonRetryableError:
         return None

@@ -14,12 +14,14 @@ from .._values.encoding import encode
 from ..errors import NonRetryableError
 from . import unfinished_runs
 from .history import History
-from .state import SUBJECT, StateGuard
+from .state import SUBJECT, State
 from .unknown_fields import UnknownFields
 
 STATE_BYTES: int = 64 << 10
 CHANGE_BYTES: int = 768 << 10
 CHANGE_ITEMS: int = 4_096
+# The cluster returns at most this many unfinished turns.
+UNFINISHED_TURNS: int = 16
 
 
 @dataclass(frozen=True)
@@ -52,16 +54,16 @@ class Turn:
         self.message: Any = start["message"]
         self.unfinished: list[UnfinishedTurn] = [_unfinished(turn) for turn in start["unfinished_turns"]]
         self.history: History = History(attempt, executor, start["history_length"])
-        runs = [item for turn in start["unfinished_turns"] for item in _runs_of(turn)]
         # They commit with this turn even if it starts no run.
-        self.history._add_json(unfinished_runs.within_limit(runs))
+        self.history._add_json(_recovered_runs(start["unfinished_turns"]))
         self._unknown: UnknownFields = UnknownFields(SUBJECT)
-        self.guard: StateGuard = StateGuard(attempt, self._unknown.load(self._first_state))
+        self.state: State = State(attempt, self._unknown.load(self._first_state))
         # The runs of frameworks that use the history, by their branches.
         self.runs: dict[object, FrameworkMemory] = {}
+        self.withholds_message: bool = False
         self.memory: FrameworkMemory | None = None
         self.memory_lock: threading.Lock = threading.Lock()
-        attempt.around_function = self.guard.watching
+        attempt.around_function = self.state._watching
 
     def change(self) -> dict[str, object]:
         """The field `conversation` of the completion."""
@@ -72,9 +74,8 @@ class Turn:
         change = self.history._change()
         if (count := len(change["append"])) > CHANGE_ITEMS:
             raise NonRetryableError(f"the turn writes {count} items to ctx.history; the limit is {CHANGE_ITEMS}")
-        state = self._unknown.dump(self.guard.state)
-        if dropped := self._unknown.dropped():
-            log.warning("the turn removes objects from ctx.state with fields that this code lacks: %s", dropped)
+        state = self._unknown.dump(self.state)
+        self._unknown.warn_of_dropped(SUBJECT)
         _check_size(state, STATE_BYTES, SUBJECT, "Keep what grows in ctx.history.")
         if state != self._first_state:
             change["state"] = json.loads(state)
@@ -91,10 +92,19 @@ def _unfinished(turn: dict[str, Any]) -> UnfinishedTurn:
     )
 
 
-def _runs_of(turn: dict[str, Any]) -> list[dict[str, Any]]:
+def _recovered_runs(turns: list[dict[str, Any]]) -> list[dict[str, Any]]:
     prefix = f"{ATTACHMENT_PREFIX}{unfinished_runs.TOPIC} "
-    notes = (entry["value"] for entry in turn["checkpoints"] if entry["name"].startswith(prefix))
-    return unfinished_runs.items_of(turn["task_id"], notes, has_failed=turn["status"] == "failed")
+    items: list[dict[str, Any]] = []
+    may_lack_turns = len(turns) >= UNFINISHED_TURNS
+    for turn in turns:
+        notes = [entry["value"] for entry in turn["checkpoints"] if entry["name"].startswith(prefix)]
+        is_partial = may_lack_turns or turn["omitted_checkpoints"] > 0
+        items += unfinished_runs.items_of(turn["task_id"], notes, turn["status"] == "failed", is_partial)
+        # The oldest run is the one that mentions the turns before it.
+        may_lack_turns = may_lack_turns and not notes
+    if len(turns) >= UNFINISHED_TURNS or any(turn["omitted_checkpoints"] for turn in turns):
+        log.warning("ctx.unfinished_turns has reached a limit, so it may lack checkpoints of earlier turns")
+    return unfinished_runs.within_limit(items)
 
 
 def _check_size(encoded: bytes, limit: int, subject: str, remedy: str) -> None:

@@ -16,6 +16,8 @@ Json = dict[str, Any]
 TOPIC: str = "memory"
 # The member that marks an item. Its value is an ID.
 UNFINISHED: str = "unfinished_run"
+# The member that is true if finished calls may be missing because of a limit.
+PARTIAL: str = "is_partial"
 WITHHELD: str = "(withheld)"
 # Without these limits, one large unfinished turn would make every later turn fail too.
 TEXT_BYTES: int = 8 << 10
@@ -28,14 +30,22 @@ def is_unfinished_run(item: object) -> bool:
     return isinstance(item, dict) and UNFINISHED in item
 
 
-def items_of(task_id: str, notes: Iterable[Json], has_failed: bool) -> list[Json]:
+def items_of(task_id: str, notes: Iterable[Json], has_failed: bool, is_partial: bool = False) -> list[Json]:
     """One item for each run that leaves something to remember."""
     runs: dict[str, list[Json]] = {}
     for note in notes:
         runs.setdefault(note["run"], []).append(note)
-    items = (_item(digest(f"{task_id} {run}"), sorted(runs[run], key=lambda note: note["number"])) for run in runs)
-    # After a failure, the message itself may be what the provider has rejected.
-    return [item for item in items if item["calls"] or not (has_failed or item["message"] == WITHHELD)]
+    items = []
+    for run, own_notes in runs.items():
+        item = _item(digest(f"{task_id} {run}"), sorted(own_notes, key=lambda note: note["number"]))
+        if has_failed and not item["calls"]:
+            # The message itself may be what the provider has rejected.
+            item["message"] = WITHHELD
+        if is_partial:
+            item[PARTIAL] = True
+        if is_partial or item["calls"] or item["message"] != WITHHELD:
+            items.append(item)
+    return items
 
 
 def within_limit(items: list[Json]) -> list[Json]:
@@ -53,9 +63,13 @@ def within_limit(items: list[Json]) -> list[Json]:
     for item in reversed(items):
         if used < RECOVERED_BYTES:
             kept.insert(0, fit({**item, "calls": []}, "message"))
+        else:
+            kept[0][PARTIAL] = True
         for call in reversed(item["calls"]):
             if used < RECOVERED_BYTES:
                 kept[0]["calls"].insert(0, fit(call, "arguments", "output"))
+            else:
+                kept[0][PARTIAL] = True
     return kept
 
 

@@ -1,14 +1,19 @@
 """Keeps the stored fields that this version's classes lack, so that a rollback does not erase a newer version's."""
 
 import collections
+import contextlib
 import json
 from collections.abc import Iterator
 from typing import Any
 
 from .._digests.subjects import is_record
-from .._values.conversion import PAIRS, TAG
+from .._transport.endpoints import log
+from .._values.conversion import PAIRS, TAG, from_typed_json
 from .._values.encoding import encode
 from . import values
+
+# A stored value, and the position of a record in it. Each read of an item gives new objects of the same origin.
+Origin = tuple[bytes, int]
 
 
 class UnknownFields:
@@ -17,15 +22,17 @@ class UnknownFields:
     def __init__(self, subject: str) -> None:
         self._subject: str = subject
         # By `id`. The reference keeps it from being reused.
-        self._fields: dict[int, tuple[object, dict[str, object]]] = {}
-        self._dumped: set[int] = set()
+        self._fields: dict[int, tuple[object, dict[str, object], Origin]] = {}
+        self._names: dict[Origin, list[str]] = {}
+        self._dumped: set[Origin] = set()
 
     def load(self, stored: bytes) -> Any:
         value = values.load(stored, self._subject)
         if TAG.encode() in stored:
-            for record, fields in _records(value, json.loads(stored)):
+            for position, (record, fields) in enumerate(_records(value, json.loads(stored))):
                 if unknown := {name: field for name, field in fields.items() if not hasattr(record, name)}:
-                    self._fields[id(record)] = record, unknown
+                    self._fields[id(record)] = record, unknown, (stored, position)
+                    self._names[stored, position] = [f"{type(record).__qualname__}.{name}" for name in unknown]
         return value
 
     def dump(self, value: object) -> bytes:
@@ -35,16 +42,19 @@ class UnknownFields:
         whole = json.loads(known)
         for record, fields in list(_records(value, whole)):
             if id(record) in self._fields:
-                self._dumped.add(id(record))
-                for name, field in self._fields[id(record)][1].items():
+                _, unknown, origin = self._fields[id(record)]
+                self._dumped.add(origin)
+                for name, field in unknown.items():
                     fields.setdefault(name, field)
         # A validator that migrates an old field must not get it a second time.
         return encode(whole) if self._reloaded(encode(whole)) == self._reloaded(known) else known
 
-    def dropped(self) -> list[str]:
-        """The names of the fields whose objects were in no dump."""
-        absent = (entry for key, entry in self._fields.items() if key not in self._dumped)
-        return sorted({f"{type(record).__qualname__}.{name}" for record, fields in absent for name in fields})
+    def warn_of_dropped(self, place: str) -> None:
+        """Names the fields of the stored objects that were loaded, but are in no dump."""
+        if names := sorted({name for origin in self._names.keys() - self._dumped for name in self._names[origin]}):
+            log.warning(
+                "the turn removes or copies objects in %s, without fields that this code lacks: %s", place, names
+            )
 
     def _reloaded(self, stored: bytes) -> bytes:
         return values.dump(values.load(stored, self._subject), self._subject)
@@ -64,3 +74,20 @@ def _records(value: Any, stored: Any) -> Iterator[tuple[object, dict[str, object
     elif isinstance(value, list | tuple | collections.deque) and isinstance(stored, list) and len(value) == len(stored):
         for item, part in zip(value, stored, strict=True):
             yield from _records(item, part)
+    elif isinstance(value, set | frozenset) and isinstance(stored, list):
+        members = {member: member for member in value}
+        kinds = set(map(type, value))
+        for part in stored:
+            # A member that equals none, or only one that is already paired, is reported as dropped.
+            for loaded in _loaded_members(part, kinds):
+                yield from _records(members.pop(loaded, loaded), part)
+
+
+def _loaded_members(part: Any, kinds: set[type]) -> Iterator[object]:
+    """A set has no order, so its JSON is loaded again. In an annotated field that does not name the class."""
+    if isinstance(part, dict) and TAG in part:
+        yield values.load(encode(part), "a set")
+    elif isinstance(part, dict):
+        for kind in kinds:
+            with contextlib.suppress(TypeError, ValueError):
+                yield from_typed_json(part, kind)

@@ -20,7 +20,7 @@ from ..context import current
 from ..errors import NonRetryableError
 from . import _channel_changes, _objects
 from ._channel_changes import Json, Threads
-from ._langgraph_notes import GraphNotes, add_run, messages_of, without_runs
+from ._langgraph_notes import GraphNotes, add_run, messages_of, warn_if_not_added, without_runs
 from ._memory import foreign_item
 from ._runs import refuse
 
@@ -50,6 +50,8 @@ class TurnSaver(InMemorySaver):
         self._stored: Threads = {}
         for item in history:
             self._read(item)
+        for run in filter(is_unfinished_run, history[history._stored_length :]):
+            warn_if_not_added(run)
         for thread in self._stored:
             self._restore(thread)
         self._first: Threads = {thread: self._dump(thread) for thread in self._stored}

@@ -13,7 +13,8 @@ from langgraph.constants import START
 from langgraph.graph.message import add_messages
 
 from .._conversations.unfinished_runs import UNFINISHED, Json
-from ._memory import ENDING, calls_of, text_in
+from .._transport.endpoints import log
+from ._memory import calls_of, ending_of, text_in
 from ._run_notes import RunNotes, enclosing_notes, finish_call
 
 MESSAGES: str = "messages"
@@ -53,7 +54,8 @@ class GraphNotes(RunNotes):
         """Reads the innermost graph, which may have masked it. A guardrail may call a tool too, but without a model."""
         message = self._message_in(_messages_in(_loop_of(config) or self._loop)[1])
         has_response = any(_parts_of(added)[0] == "assistant" for added in self._added())
-        return message if call_id or has_response else None
+        is_undecided = any(_runs_several_nodes(loop) for loop in (self._loop, _loop_of(config)) if loop)
+        return message if (call_id or has_response) and not is_undecided else None
 
     def _message_in(self, messages: list[Any]) -> str:
         added = [_identity(message) for message in self._added() if _parts_of(message)[0] == "user"]
@@ -96,6 +98,20 @@ def filters_results(config: Any) -> bool:
     return has_wrapper or any(name.endswith(".before_model") for name in nodes)
 
 
+def _runs_several_nodes(loop: Any) -> bool:
+    """One of them may be a guardrail."""
+    return len({task.name for task in list(loop.tasks.values())}) > 1
+
+
+def warn_if_not_added(run: Json) -> None:
+    if run["calls"] and not messages_of(run):
+        log.warning(
+            "the graph's state has no list of messages, so it does not show that an unfinished run has called %s. "
+            "Read ctx.unfinished_turns, or add the key 'messages'.",
+            sorted({call["tool"] for call in run["calls"]}),
+        )
+
+
 def _wraps_model(loop: Any) -> bool:
     """Whether `create_agent` has middleware inside its model's node, which may call a classifier there."""
     node = loop.nodes["model"].bound
@@ -112,6 +128,7 @@ def without_runs(values: Json, runs: list[GraphNotes]) -> Json:
     kept = {name: value for name, value in values.items() if name not in undone}
     kept |= {name: value for name, value in before.items() if name in undone}
     for item in (item for run in runs for item in run.take_items()):
+        warn_if_not_added(item)
         add_run(kept, item, messages_of(item))
     for name in channels:
         # The agent may have reacted to the error with `update_state`.
@@ -134,13 +151,13 @@ def messages_of(run: Json) -> list[Any]:
             request = {"id": call.id, "name": call.tool, "args": call.arguments}
             messages.append(AIMessage("", tool_calls=[request], id=call.id))
             messages.append(ToolMessage(call.output, tool_call_id=call.id, name=call.tool, id=f"{call.id}-result"))
-        return [*messages, AIMessage(ENDING, id=f"{run[UNFINISHED]}-end")]
+        return [*messages, AIMessage(ending_of(run), id=f"{run[UNFINISHED]}-end")]
     # Each provider has its own form of a tool call, but all accept text.
     lines = [
         f"(Called {call.tool} with {json.dumps(call.arguments, ensure_ascii=False)}. Result: {call.output})"
         for call in calls_of(run)
     ]
-    pairs = [("user", run["message"]), ("assistant", "\n".join([*lines, ENDING]))]
+    pairs = [("user", run["message"]), ("assistant", "\n".join([*lines, ending_of(run)]))]
     forms: dict[object, list[Any]] = {
         "dict": [{"role": role, "content": text} for role, text in pairs],
         "pair": pairs,

@@ -6,11 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from .._conversations.unfinished_runs import UNFINISHED, Json
+from .._conversations.unfinished_runs import PARTIAL, UNFINISHED, Json
 from ..context import current
 from ._runs import digest
 
 ENDING: str = "(This turn ended before its reply was complete.)"
+OMISSION: str = "(More tool calls may have finished than are shown. Check before repeating one that has effects.)"
 # Starts a history that was cut inside a turn. Some providers need a user's message before any response.
 BEGINNING: str = "(Earlier messages were removed.)"
 
@@ -29,6 +30,10 @@ def calls_of(run: Json) -> list[ToolCall]:
         ToolCall(f"call_{digest(run[UNFINISHED], index)}", call["tool"], _arguments(call["arguments"]), call["output"])
         for index, call in enumerate(run["calls"])
     ]
+
+
+def ending_of(run: Json) -> str:
+    return f"{ENDING} {OMISSION}" if run.get(PARTIAL) else ENDING
 
 
 def text_in(content: object) -> str:

@@ -6,7 +6,7 @@ from typing import Any
 
 from .._conversations.unfinished_runs import Json, is_unfinished_run
 from ..context import current
-from ._memory import BEGINNING, ENDING, calls_of, check_limit, foreign_item, newest_items, text_in
+from ._memory import BEGINNING, calls_of, check_limit, ending_of, foreign_item, newest_items, text_in
 from ._run_notes import RunNotes
 from ._runs import refuse
 
@@ -136,4 +136,4 @@ def _items_of(run: Json) -> list[Json]:
         arguments = json.dumps(call.arguments, ensure_ascii=False)
         items.append({"type": "function_call", "call_id": call.id, "name": call.tool, "arguments": arguments})
         items.append({"type": "function_call_output", "call_id": call.id, "output": call.output})
-    return [*items, {"role": "assistant", "content": ENDING}]
+    return [*items, {"role": "assistant", "content": ending_of(run)}]

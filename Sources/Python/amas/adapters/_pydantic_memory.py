@@ -23,12 +23,14 @@ from pydantic_ai.messages import (
 
 from .._conversations.unfinished_runs import Json, is_unfinished_run
 from ..context import current
-from ._memory import BEGINNING, ENDING, calls_of, foreign_item, newest_items, text_in
+from ._memory import BEGINNING, calls_of, ending_of, foreign_item, newest_items, text_in
 from ._run_notes import RunNotes, finish_call
 from ._runs import Run, refuse
 
 # With these a capability can change or reject a tool's result.
 RESULT_HOOKS: tuple[str, ...] = ("after_tool_execute", "wrap_tool_execute")
+# With these it can check the message while the model runs.
+PARALLEL_HOOKS: tuple[str, ...] = ("wrap_run", "wrap_node_run", "wrap_model_request")
 # The agent of the innermost run that uses the memory, and that run's notes.
 _remembering: ContextVar[tuple[object, RunNotes] | None] = ContextVar("amas_pydantic_ai_memory", default=None)
 
@@ -72,7 +74,7 @@ async def note_request(run: Run, ctx: Any) -> None:
         parts = ctx.messages[-1].parts
         message = "\n".join(text_in(part.content) for part in parts if isinstance(part, UserPromptPart))
         results = {part.tool_call_id: part.content for part in parts if isinstance(part, ToolReturnPart)}
-        await notes.note_prompt_async(message, results)
+        await notes.note_prompt_async(None if _has_hook(ctx, PARALLEL_HOOKS) else message, results)
 
 
 def finish_tool_call(tool: str, ctx: Any, stored: Any) -> dict[str, object]:
@@ -84,9 +86,7 @@ def finish_tool_call(tool: str, ctx: Any, stored: Any) -> dict[str, object]:
         is_wrapped = output.get("kind") == "tool-return" or stored.get("kind") == "tool_return_with_raw_content"
         # The metadata of a `ToolReturn` is not for the model.
         output = output.get("return_value") if is_wrapped else output
-    capabilities: list[object] = []
-    ctx.root_capability.apply(capabilities.append)
-    return finish_call(tool, ctx.tool_call_id, arguments_of_call(ctx), output, any(map(_may_filter, capabilities)))
+    return finish_call(tool, ctx.tool_call_id, arguments_of_call(ctx), output, _has_hook(ctx, RESULT_HOOKS))
 
 
 def arguments_of_call(ctx: Any) -> object:
@@ -111,11 +111,19 @@ def _append(messages: list[Any], is_first: bool) -> None:
     current().history.extend(items)
 
 
-def _may_filter(capability: object) -> bool:
+def _has_hook(ctx: Any, hooks: tuple[str, ...]) -> bool:
+    capabilities: list[object] = []
+    ctx.root_capability.apply(capabilities.append)
+    return any(_implements(capability, hooks) for capability in capabilities)
+
+
+def _implements(capability: Any, hooks: tuple[str, ...]) -> bool:
     kind = type(capability)
-    if kind is not Hooks and kind.__module__.startswith(("pydantic_ai.", "amas.")):
+    if kind is Hooks:
+        return any(capability._get(hook) for hook in hooks)
+    if kind.__module__.startswith(("pydantic_ai.", "amas.")):
         return False
-    return any(getattr(kind, hook) is not getattr(AbstractCapability, hook) for hook in RESULT_HOOKS)
+    return any(getattr(kind, hook) is not getattr(AbstractCapability, hook) for hook in hooks)
 
 
 def _starts_turn(message: Any) -> bool:
@@ -146,4 +154,4 @@ def _messages_of(run: Json) -> list[Any]:
     for call in calls_of(run):
         messages.append(ModelResponse([ToolCallPart(call.tool, call.arguments, call.id)]))
         messages.append(ModelRequest([ToolReturnPart(call.tool, call.output, call.id)]))
-    return [*messages, ModelResponse([TextPart(ENDING)])]
+    return [*messages, ModelResponse([TextPart(ending_of(run))])]

@@ -35,6 +35,7 @@ class RunNotes:
         # True once the memory has the run, in the framework's form or as an unfinished one.
         self.is_remembered: bool = False
         self._context: Context = current()
+        self._withholds_message: bool = self._context._require_turn().withholds_message
         self._run: str = ""
         self._notes: list[Json] = []
         self._lock: threading.Lock = threading.Lock()
@@ -105,7 +106,7 @@ class RunNotes:
         notes = list(self._notes)
         news: Json = {}
         earlier = {note["message"] for note in notes if "message" in note}
-        if message is not None and message not in earlier and earlier <= {""}:
+        if message is not None and not self._withholds_message and message not in earlier and earlier <= {""}:
             news["message"] = shortened(message)
         corrected = {name for note in notes for name in note.get("outputs", ())}
         calls = {note["call"]["id"]: note["call"] for note in notes if "call" in note}

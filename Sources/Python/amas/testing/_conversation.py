@@ -3,9 +3,8 @@
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._conversations.turn import UNFINISHED_TURNS
 from ._task import Json, MemoryTask
-
-UNFINISHED_TURNS: int = 16
 
 
 @dataclass(eq=False)
