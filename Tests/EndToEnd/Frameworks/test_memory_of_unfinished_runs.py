@@ -327,13 +327,21 @@ async def checked_by_a_capability(ctx, effect):
     await pydantic_agent(effect, None, Hooks(run=check)).run(ctx.message)
 
 
+async def checked_in_a_wrapper(ctx, effect):
+    class Check(AbstractCapability):
+        async def wrap_run(self, ctx, *, handler):
+            return await handler()
+
+    await pydantic_agent(effect, None, Check().prefix_tools("check")).run(ctx.message)
+
+
 async def checked_by_a_node(ctx, effect):
     builder = StateGraph(MessagesState).add_node("agent", LangGraphSupport(effect).agent())
     builder.add_node("check", lambda _: None).add_edge(START, "agent").add_edge(START, "check")
     await builder.compile(checkpointer=ConversationSaver()).ainvoke({"messages": [ctx.message]}, thread())
 
 
-@pytest.mark.parametrize("run", [*FRAMEWORKS, checked_by_a_capability, checked_by_a_node])
+@pytest.mark.parametrize("run", [*FRAMEWORKS, checked_by_a_capability, checked_in_a_wrapper, checked_by_a_node])
 def test_a_message_is_withheld_if_its_check_runs_beside_the_model(converse, run):
     async def agent(ctx):
         if run in FRAMEWORKS:

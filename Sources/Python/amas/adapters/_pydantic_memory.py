@@ -9,7 +9,7 @@ from contextvars import ContextVar
 from typing import Any
 
 from pydantic import ValidationError
-from pydantic_ai.capabilities import AbstractCapability, Hooks
+from pydantic_ai.capabilities import AbstractCapability, Hooks, WrapperCapability
 from pydantic_ai.messages import (
     ModelMessagesTypeAdapter,
     ModelRequest,
@@ -118,6 +118,9 @@ def _has_hook(ctx: Any, hooks: tuple[str, ...]) -> bool:
 
 
 def _implements(capability: Any, hooks: tuple[str, ...]) -> bool:
+    # `apply` skips a single capability inside a wrapper, such as that of `prefix_tools`.
+    if isinstance(capability, WrapperCapability) and _implements(capability.wrapped, hooks):
+        return True
     kind = type(capability)
     if kind is Hooks:
         return any(capability._get(hook) for hook in hooks)
