@@ -116,3 +116,18 @@ def test_a_waiting_turn_moves_to_another_version(cluster, client, serve_chat):
     client.approve(task.id)
     client.wait(task.id, timeout=TIMEOUT)
     assert (chat.state(), chat.history()) == ({"versions": ["1", "2"]}, [0, 1])
+
+
+def test_an_unfinished_turn_keeps_its_notes_before_other_values(client, serve_chat):
+    async def agent(ctx):
+        if ctx.turn > 1:
+            return [ctx.history[0]["calls"], ctx.unfinished_turns[0].omitted_checkpoints]
+        await asyncio.gather(*(ctx.astep(f"filler{number}", int) for number in range(256)))
+        note = {"run": "a", "number": 0, "place": {}, "message": "Pay.", "call": {"id": "1", "checkpoint": "c", **call}}
+        await asyncio.to_thread(ctx._steps.store._attach, "memory a", note)
+        raise amas.NonRetryableError("the shop is down")
+
+    call = {"tool": "pay", "arguments": "{}", "output": "paid"}
+    chat = client.conversation(serve_chat(agent), "key")
+    chat.send("")
+    assert chat.ask("", timeout=TIMEOUT) == [[call], 1]

@@ -187,12 +187,18 @@ extension ClusterState {
     private func copyCheckpoints(of key: TaskKey, to turn: inout TurnRecord) {
         let finished = checkpoints(of: key, step: 0, after: "").filter { $0.record.details.contentCode == .value }
         var room = mayConversationsGrow ? ConversationLimits.checkpointBytesPerTurn : 0
-        turn.checkpoints = []
-        for view in finished.sorted(by: { $0.record.sequence < $1.record.sequence }) {
-            guard turn.checkpoints.count < ConversationLimits.checkpointsPerTurn else { break }
+        let ordered = finished.sorted { $0.record.sequence < $1.record.sequence }
+        let isNote = { (view: CheckpointView) in view.name.utf8.starts(with: ConversationLimits.notePrefix.utf8) }
+        var kept: [CheckpointView] = []
+        for view in ordered.filter(isNote) + ordered.filter({ !isNote($0) }) {
+            guard kept.count < ConversationLimits.checkpointsPerTurn else { break }
             // A value in the file store has no payload.
             guard !view.record.value.isEmpty, view.record.value.length <= room else { continue }
             room -= view.record.value.length
+            kept.append(view)
+        }
+        turn.checkpoints = []
+        for view in kept.sorted(by: { $0.record.sequence < $1.record.sequence }) {
             var copy = TurnCheckpoint()
             copy.name = view.name
             copy.value = view.record.value

@@ -10,6 +10,8 @@ public enum ConversationLimits {
     public static let openTurns = 1_000
     /// How many of the preceding turns that did not commit are given to a turn.
     public static let unfinishedTurns = 16
+    /// Checkpoints with this prefix record tool calls for the next turn, so an unfinished turn keeps them first.
+    static let notePrefix = "(attachment) memory "
     public static let idleSeconds: UInt32 = 10 * 366 * 24 * 60 * 60
     static let recentMessages = 64
     static let checkpointsPerTurn = 256
