@@ -37,6 +37,8 @@ public final class Projector: Sendable {
         /// How often an idle projector checks that PostgreSQL has not gone back in time.
         public var verificationPause = Duration.seconds(1)
         public var batchTasks = 400
+        /// Each batch of a pass but the first is prepared while the previous one is written.
+        public var batchesPerPass = 8
         public var batchBytes: UInt64 = 4 << 20
         /// The most tasks that one line of the log names.
         public var namedTasks = 100
@@ -201,7 +203,7 @@ public final class Projector: Sendable {
             version: version, identity: identity, watermark: watermark, mark: mark, stored: mark, uncompared: before)
     }
 
-    /// Writes one batch. With nothing to write, it checks from time to time that PostgreSQL has lost nothing.
+    /// Writes what is due. With nothing to write, it checks from time to time that PostgreSQL has lost nothing.
     private func project(_ cursor: inout Cursor) async throws(StorageError) -> Step {
         let state = cluster.state
         guard state.machineVersion == cursor.version, state.generation == cursor.identity.generation else {
@@ -213,7 +215,7 @@ public final class Projector: Sendable {
         cursor.settled = confirmed
         let history = cursor.mark.map { HistoryBatch(after: $0, of: state, through: confirmed) }
         if !items.isEmpty || history?.isEmpty == false {
-            try await write(items, history, of: state, &cursor)
+            try await write(items[...], history, of: state, through: confirmed, &cursor)
             let isFull = items.count >= limits.batchTasks || history?.isFull == true
             return .succeeded(.sleep(isFull ? .zero : limits.gatheringPause))
         }
@@ -237,11 +239,43 @@ public final class Projector: Sendable {
     }
 
     private func write(
-        _ items: [OutboxItem], _ history: HistoryBatch?, of state: ClusterState, _ cursor: inout Cursor
+        _ items: ArraySlice<OutboxItem>, _ history: HistoryBatch?, of state: ClusterState, through confirmed: LogIndex,
+        _ cursor: inout Cursor
     ) async throws(StorageError) {
+        var remaining = items
+        var next: Result<PreparedBatch, StorageError>? = await nextBatch(of: remaining, history, in: state)
+        while let batch = try next?.get(), !Task.isCancelled {
+            let rest = remaining.dropFirst(batch.itemCount)
+            async let following =
+                rest.isEmpty
+                ? nil
+                : nextBatch(
+                    of: rest, batch.history.map { HistoryBatch(after: $0.end, of: state, through: confirmed) },
+                    in: state)
+            try await commit(batch, items: Array(remaining.prefix(batch.itemCount)), of: state, &cursor)
+            remaining = rest
+            next = await following
+        }
+    }
+
+    /// Returns a result because `async let` does not keep the type of an error.
+    private func nextBatch(
+        of items: ArraySlice<OutboxItem>, _ history: HistoryBatch?, in state: ClusterState
+    ) async -> Result<PreparedBatch, StorageError> {
+        do throws(StorageError) {
+            let first = Array(items.prefix(limits.batchTasks))
+            return .success(try await projection.prepare(first, of: state, history: history))
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    private func commit(
+        _ prepared: PreparedBatch, items: [OutboxItem], of state: ClusterState, _ cursor: inout Cursor
+    ) async throws(StorageError) {
+        let history = prepared.history
         let batch = try await Self.traced(items, of: state) { [cursor] () async throws(StorageError) in
-            try await projection.write(
-                items, of: state, after: cursor.watermark, history: history, stored: cursor.stored)
+            try await projection.write(prepared, after: cursor.watermark, stored: cursor.stored)
         }
         cursor.watermark = batch.watermark
         cursor.stored = batch.stored
@@ -362,13 +396,14 @@ public final class Projector: Sendable {
         written: inout [TaskKey: (revision: Revision, at: ContinuousClock.Instant)]
     ) -> [OutboxItem] {
         let now = ContinuousClock.now
+        let most = limits.batchTasks * limits.batchesPerPass
         // Enough to find a batch behind what is still on its way to the log.
-        let items = state.outbox(limit: limits.batchTasks + written.count, byteLimit: .max)
+        let items = state.outbox(limit: most + written.count, byteLimit: .max)
         let held = Set(items.map(\.key))
         written = written.filter { held.contains($0.key) && now - $0.value.at < limits.confirmationPause }
         var due: [OutboxItem] = []
         for item in items {
-            guard item.revision.index <= confirmed, due.count < limits.batchTasks else { break }
+            guard item.revision.index <= confirmed, due.count < most else { break }
             if let last = written[item.key], last.revision >= item.revision { continue }
             if item.revision.index > settled, state.task(item.key)?.status.isTerminal == false { break }
             due.append(item)

@@ -79,6 +79,8 @@ struct JournalBatch: Sendable {
         return failures
     }
 
+    var needsSealing: Bool { tasks.contains { !$0.parts.isEmpty } }
+
     var statements: [(statement: PostgresStatement, bytes: Int)] {
         let entries = tasks.flatMap { task in task.entries.map { (task: task.key, entry: $0) } }
         let replaced = tasks.filter(\.replacesValues)

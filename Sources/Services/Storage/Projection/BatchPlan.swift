@@ -18,6 +18,8 @@ struct BatchPlan {
     private(set) var through: Revision
     private var deletions: [(item: OutboxItem, actor: String)] = []
     private var erasures: [(task: TaskKey, actor: String)] = []
+    /// How many of the given items this covers.
+    private(set) var itemCount = 0
     /// Bytes of the tasks' JSON and specs.
     private(set) var bytes = 0
     /// Each task and execution has a statement of its own, so that an error names its task. A single task always has,
@@ -57,6 +59,7 @@ struct BatchPlan {
                 deletions.append((item, deletion.deletedBy))
                 if deletion.isErasure { erasures.append((item.key, deletion.deletedBy)) }
             }
+            itemCount += 1
             through = state.isLastOfRevision(item) ? item.revision : item.revision.predecessor
         }
     }

@@ -99,36 +99,55 @@ public struct TaskProjection: Sendable {
         _ items: [OutboxItem], of state: ClusterState, after watermark: Revision, history: HistoryBatch? = nil,
         stored: HistoryMark? = nil
     ) async throws(StorageError) -> ProjectedBatch {
-        guard !items.isEmpty || history?.isEmpty == false, let cluster = ClusterIdentity(state) else {
-            return ProjectedBatch(
-                generation: state.generation, tasks: [], watermark: watermark, stored: stored, auditNumber: 0,
-                differingRecord: nil, bytes: 0, reduced: [])
-        }
+        try await write(prepare(items, of: state, history: history), after: watermark, stored: stored)
+    }
+
+    /// The part of a write that does not contact PostgreSQL.
+    public func prepare(
+        _ items: [OutboxItem], of state: ClusterState, history: HistoryBatch?
+    ) async throws(StorageError) -> PreparedBatch {
         let limits = limits
         let planned = await state.reading { state in
             Result { () throws(PayloadError) in try BatchPlan(items, of: state, limits: limits, journal: journal) }
         }
-        var plan: BatchPlan
         do throws(PayloadError) {
-            plan = try planned.get()
+            let plan = try planned.get()
+            return PreparedBatch(
+                cluster: ClusterIdentity(state), generation: state.generation, plan: plan, parts: plan.parts(limits),
+                history: history)
         } catch {
             throw StorageError(error)
         }
+    }
+
+    public func write(
+        _ batch: PreparedBatch, after watermark: Revision, stored: HistoryMark?
+    ) async throws(StorageError) -> ProjectedBatch {
+        let history = batch.history
+        guard batch.itemCount > 0 || history?.isEmpty == false, let cluster = batch.cluster else {
+            return ProjectedBatch(
+                generation: batch.generation, tasks: [], watermark: watermark, stored: stored, auditNumber: 0,
+                differingRecord: nil, bytes: 0, reduced: [])
+        }
+        var plan = batch.plan
+        // A key can be retired while a prepared batch waits, so sealing comes last.
         for (key, problem) in await plan.journal.seal(with: journal.vault) {
             logger.error(
                 "cannot keep the checkpoints of a failed task for a resume",
                 metadata: ["task_id": "\(key.id)", "reason": "\(problem)"])
         }
+        var parts = batch.plan.journal.needsSealing ? plan.parts(limits) : batch.parts
         while true {
             do throws(PostgresError) {
                 let lock = ProjectionRow.locking(cluster, expected: watermark, stored: stored)
-                let (reached, mark, differing) = try await run(plan, history, lock: lock)
+                let (reached, mark, differing) = try await run(parts, through: plan.through, history, lock: lock)
                 return ProjectedBatch(
                     generation: cluster.generation, tasks: plan.written, watermark: reached, stored: mark,
                     auditNumber: history?.end.auditNumber ?? 0, differingRecord: differing, bytes: plan.bytes,
                     reduced: plan.reduced)
             } catch {
                 try reduce(&plan, after: error)
+                parts = plan.parts(limits)
             }
         }
     }
@@ -146,11 +165,10 @@ public struct TaskProjection: Sendable {
     }
 
     private func run(
-        _ plan: BatchPlan, _ history: HistoryBatch?, lock: PostgresStatement
+        _ parts: [[PostgresStatement]], through: Revision, _ history: HistoryBatch?, lock: PostgresStatement
     ) async throws(PostgresError) -> Reached {
-        let advance = ProjectionRow.advance(to: plan.through, history: history?.end)
+        let advance = ProjectionRow.advance(to: through, history: history?.end)
         let added = history?.statements ?? []
-        let parts = plan.parts(limits)
         if parts.count == 1 {
             let statements = [lock] + parts[0] + added + [advance]
             let deadline = limits.writeDeadline

@@ -161,11 +161,15 @@ final class Nodes: Sendable {
         if let database = options.database {
             let pool = PostgresPool(
                 configuration: try PostgresConfiguration(connectionString: database), connections: 1, logger: logger)
+            // With batches this small, a few tasks are a backlog whose planning and writing overlap.
+            var limits = Projector.Limits()
+            limits.batchTasks = 2
+            limits.batchesPerPass = 200
             let projector = Projector(
                 cluster: cluster, projection: TaskProjection(pool: pool, logger: logger),
                 prepare: { (version) async throws(StorageError) in
                     try await StorageSchema.migrate(pool, machineVersion: version)
-                }, logger: logger)
+                }, limits: limits, logger: logger)
             projector.start()
             projection = .init(projector: projector, pool: pool)
         }
