@@ -66,13 +66,14 @@ extension ClusterState {
             return seal(envelope: envelope, outcome: outcome, isDuplicate: isDuplicate)
         case .fresh:
             let outcome = command.hasBooking ? once(for: command.booking) { $0.perform(command) } : perform(command)
+            if command.hasHandOff { handOff(to: command.handOff) }
             continueWork()
             remember(outcome, of: envelope)
             return seal(envelope: envelope, outcome: outcome)
         }
     }
 
-    private mutating func perform(_ command: Command) -> Outcome {
+    mutating func perform(_ command: Command) -> Outcome {
         guard command.hasAct else { return execute(command) }
         if let field = problem(with: command.act) { return .rejected(.invalid(field: field)) }
         let outcome = execute(command)
@@ -167,10 +168,11 @@ extension ClusterState {
         case .replayReported(let command): return apply(command)
         case .streamsWritten(let command): return apply(command)
         case .approvalRequested(let command): return apply(command)
-        case .waitRequested(let command): return apply(command)
+        case .commandsBatched(let command): return apply(command)
+        case .waitRequested(let command): return applyAndListen(command)
         case .stepSuspended(let command): return apply(command)
         case .childSpawned(let command): return apply(command)
-        case .messageSent(let command): return apply(command)
+        case .messageSent(let command): return applyAndDeliver(command)
         case .membersFounded(let command): return apply(command)
         case .memberAdded(let command): return apply(command)
         case .membersRemoved(let command): return apply(command)
@@ -211,7 +213,8 @@ extension ClusterState {
             index: position.index, session: envelope?.session, sequence: envelope?.sequence ?? 0, outcome: outcome,
             isDuplicate: isDuplicate, events: entry.events, assignments: entry.assignments,
             changedTasks: entry.changedTasks, changedProviders: entry.changedProviders.map(\.text),
-            changedStreams: entry.changedStreams, payloads: entry.payloads, journal: entry.journal, hash: position.hash)
+            changedStreams: entry.changedStreams, payloads: entry.payloads, journal: entry.journal,
+            handedLease: entry.handedLease, hash: position.hash)
         entry.reset()
         return applied
     }

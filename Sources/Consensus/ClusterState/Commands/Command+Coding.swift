@@ -33,6 +33,8 @@ extension Command {
         case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
         case _ where body?.changesBudget == true: ClusterState.budgetChangesSince
         case _ where body?.hasControlFields == true: ClusterState.agentControlSince
+        case .commandsBatched: ClusterState.batchesSince
+        case _ where hasHandOffFields: ClusterState.batchesSince
         case .conversationDeleted: ClusterState.conversationsSince
         case _ where body?.hasConversationFields == true: ClusterState.conversationsSince
         case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,

@@ -63,7 +63,7 @@ extension Command.OneOf_Body {
         case .documentsChanged(let command): command.changes.first.map { "\($0.collection)/\($0.id)" } ?? ""
         case .messageSent(let command): "task/\(command.taskID)"
         case .childSpawned(let command): "task/\(command.child.taskID)"
-        case .waitRequested, .stepSuspended: ""
+        case .waitRequested, .stepSuspended, .commandsBatched: ""
         case .queueLimited(let command): "queue/\(command.queue)"
         case .queueDeployed(let command): "queue/\(command.queue)"
         case .taskMoved(let command): "task/\(command.taskID)"

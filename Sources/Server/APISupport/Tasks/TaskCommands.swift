@@ -71,7 +71,7 @@ package struct TaskCommands: RequestHandler {
             metrics.idempotencyReplays.increment()
             return .accepted(Accepted(key: key, revision: revision, isReplayed: true))
         case .rejected(let rejection): return .rejected(rejection)
-        case .done: throw Problem(.internal)
+        case .done, .batch: throw Problem(.internal)
         }
     }
 
