@@ -15,6 +15,8 @@ package final class ClaimWaiters: Sendable {
         fileprivate let queues: [Queue]
         fileprivate let filter: JobFilter
         fileprivate let limit: Int
+        /// The lease under which any node may hand it a step. That ends its wait with an empty share.
+        package var offeredLease: StateHash?
 
         package init(_ claim: JobsClaimed, tenant: String, limit: Int) {
             queues = claim.queues.map { Queue(tenant: tenant, name: $0) }
@@ -37,6 +39,7 @@ package final class ClaimWaiters: Sendable {
         /// The numbers of each queue's waiters, oldest first.
         var lines: [Queue: [UInt64]] = [:]
         var reserved: Share = [:]
+        var offers: [StateHash: UInt64] = [:]
 
         /// The waiting jobs of a queue that no claim of this node is about to take.
         func free(in queue: Queue, of cluster: ClusterState) -> [(jobClass: JobClass, count: Int)] {
@@ -60,6 +63,7 @@ package final class ClaimWaiters: Sendable {
 
         mutating func remove(_ number: UInt64) -> Waiter? {
             guard let waiter = waiters.removeValue(forKey: number) else { return nil }
+            if let lease = waiter.request.offeredLease { offers[lease] = nil }
             for queue in waiter.request.queues {
                 lines[queue]?.removeAll { $0 == number }
                 if lines[queue]?.isEmpty == true { lines[queue] = nil }
@@ -94,8 +98,10 @@ package final class ClaimWaiters: Sendable {
                 state.withLock { state in
                     state.waiters[number] = Waiter(request: request, continuation: continuation)
                     for queue in request.queues { state.lines[queue, default: []].append(number) }
+                    if let lease = request.offeredLease { state.offers[lease] = number }
                 }
-                if Task.isCancelled || ContinuousClock.now >= deadline { giveUp() } else { wake() }
+                let isServed = request.offeredLease.flatMap { cluster.state.readableJob(leased: $0) } != nil
+                if isServed || Task.isCancelled || ContinuousClock.now >= deadline { giveUp() } else { wake() }
             }
         } onCancel: {
             giveUp()
@@ -110,6 +116,14 @@ package final class ClaimWaiters: Sendable {
             }
         }
         wake()
+    }
+
+    func wake(holderOf lease: StateHash) {
+        let waiter: Waiter? = state.withLock { state in
+            guard let number = state.offers[lease] else { return nil }
+            return state.remove(number)
+        }
+        waiter?.continuation.resume(returning: [:])
     }
 
     /// Called after each batch of the log.

@@ -24,7 +24,7 @@ package struct DryReplays: Sendable {
         switch try await cluster.commit(.replayRequested(command), tenant: task.tenant) {
         case .done(let id): return await report(of: id, until: deadline)
         case .rejected(let rejection): throw .rejected(rejection)
-        case .task, .replayed: throw .unexpectedOutcome
+        case .task, .replayed, .batch: throw .unexpectedOutcome
         }
     }
 

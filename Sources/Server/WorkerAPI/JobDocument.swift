@@ -28,7 +28,8 @@ struct JobDocument {
     private var checkpoints: [(view: CheckpointView, json: [UInt8])] = []
     private let hasCheckpoints: Bool
     /// The parameters and inputs are left out, and the worker fetches them with another call.
-    private var isDeferred = false
+    var isDeferred = false
+    var opening: TurnOpening?
 
     init(_ job: JobView, lease: LeaseToken?, in state: ClusterState) {
         let (key, record) = (job.task.key, job.task.record)
@@ -39,7 +40,7 @@ struct JobDocument {
         }
         deadline = state.deadlineWall(of: record).map { WallTime(unsigned: $0) }
         instructions = state.instructions(ofStep: job.record.step, of: job.task)
-        features = state.supportsWorkerVersions ? ["divergence", "tool_spans"] : []
+        features = state.supportsWorkerVersions ? ["divergence", "tool_spans", "flush"] : []
         budgetLeft = state.remainingBudget(of: key)?.left
         let hasNotes =
             record.stream.parts > 0 && !state.streamNotes(ofStep: job.record.step, of: key, in: 0..<1).isEmpty
@@ -141,6 +142,11 @@ struct JobDocument {
                         json.field("key", turn.key)
                         json.field("turn", turn.number)
                         if turn.isPublic { json.field("public", true) }
+                        if let opening {
+                            json.field("start", raw: opening.start)
+                            json.name("history_tail")
+                            json.array(of: opening.historyTail) { $0.raw($1) }
+                        }
                     }
                 }
                 json.field("deferred", isDeferred)

@@ -19,7 +19,9 @@ extension Schemas {
         ),
     ]
 
-    static let jobConversation: JSONValue = record(["key": string, "turn": integer], optional: ["public": boolean])
+    static let jobConversation: JSONValue = record(
+        ["key": string, "turn": integer],
+        optional: ["public": boolean, "start": reference("LeasedTurn"), "history_tail": list(of: anything)])
 
     static let conversationChange: JSONValue = object(
         [

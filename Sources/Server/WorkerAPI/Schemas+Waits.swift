@@ -9,6 +9,7 @@ extension Schemas {
         ("WaitStatus", record(["ready": boolean, "value": waitOutcome, "seconds_left": nullable(number)])),
         ("WorkChildren", underLease(["task_ids": boundedList(of: childID, 1...WorkRoutes.childrenPerRead)])),
         ("ChildOutcomes", record(["tasks": list(of: ["anyOf": [childOutcome, ["type": "null"]]])])),
+        ("WorkJoin", workJoin), ("JoinStatus", record(["ready": boolean, "value": joinOutcome])),
         ("CancellingLeases", record(["cancelling": list(of: integer)])),
     ]
 
@@ -31,8 +32,17 @@ extension Schemas {
             "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
             "topics": boundedList(of: topic, 0...Limits.version1.topicsPerWait),
             "children": boundedList(of: childID, 0...Limits.version1.childrenPerTask), "any": boolean,
-            "seconds": waitSeconds, "until": time, "take": boolean, "approval": awaitedApproval,
+            "seconds": waitSeconds, "until": time, "take": boolean, "receive": boolean, "approval": awaitedApproval,
         ])
+
+    private static let workJoin: JSONValue = underLease(
+        ["name": checkpointName, "children": boundedList(of: childID, 1...Limits.version1.childrenPerTask)],
+        optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds])
+
+    private static let joinOutcome: JSONValue = nullable(
+        record(
+            ["kind": word(["children", "cancelled"])],
+            optional: ["tasks": list(of: ["anyOf": [childOutcome, ["type": "null"]]])]))
 
     private static let awaitedApproval: JSONValue = object(
         [

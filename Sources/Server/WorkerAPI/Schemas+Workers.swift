@@ -147,7 +147,7 @@ extension Schemas {
                 "maxItems": .integer(Int64(Limits.version1.agents)),
                 "description": "Default: all agents of the queues.",
             ],
-            "protocol": whole(1...2), "version": workerVersion, "conversations": boolean,
+            "protocol": whole(1...3), "version": workerVersion, "conversations": boolean,
             "features": boundedList(of: text(WorkRoutes.featureBytes), 0...WorkRoutes.featuresPerClaim),
             "worker": text(1...Limits.version1.nameBytes), "max": whole(1...Limits.version1.jobsPerClaim),
             "lease_seconds": [

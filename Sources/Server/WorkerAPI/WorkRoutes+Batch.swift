@@ -49,7 +49,8 @@ extension WorkRoutes {
 }
 
 extension Answer {
-    fileprivate func write(to json: inout JSONWriter) {
+    /// As one of several responses in a body.
+    func write(to json: inout JSONWriter) {
         json.object { json in
             json.field("status", status)
             json.field("body", raw: body.isEmpty ? nil : body)

@@ -50,7 +50,7 @@ extension WorkRoutes {
         command.startedWall = started.map(step.job.wall) ?? 0
         try await Problem.reporting {
             try step.requireProtocolTwo(for: "a child")
-            guard step.checkpoint(named: command.name)?.hasChild != true else { return }
+            guard (step.checkpoint(named: command.name)?.details.contentCode ?? .pending) == .pending else { return }
             let child =
                 switch field {
                 case .task: try await children.prepare(content, of: call, under: step.job)
@@ -76,7 +76,9 @@ extension WorkRoutes {
         try await Problem.reporting { try step.refuseDeadlock(spawning: command) }
         let outcome: Outcome
         do throws(RequestError) {
-            outcome = try await propose(.childSpawned(command), for: child.call)
+            let body = Command.OneOf_Body.childSpawned(command)
+            let act = child.call.act(body.resource).redacted
+            outcome = try await cluster.propose(body, tenant: step.key.tenant, act: act)
         } catch {
             throw Problem(write: error)
         }
@@ -94,7 +96,7 @@ extension WorkRoutes {
             throw Problem(.overloaded, ConversationRefusal.tooManyTurns.explanation)
         case .rejected(let rejection): throw Problem(step.error(for: rejection, of: .childSpawned(command)))
         case .done(let count): spawned.increment(by: Int(count))
-        case .task, .replayed: throw Problem(.internal)
+        case .task, .replayed, .batch: throw Problem(.internal)
         }
     }
 
@@ -106,8 +108,18 @@ extension WorkRoutes {
         try fields.check()
         guard !ids.isEmpty else { throw .invalid("task_ids", "must name at least one child") }
         let parent = try await lease(text, call).job.task.key
-        let state = try await newest()
-        let documents = try await Problem.offLoop { () -> [[UInt8]] in
+        let documents = try await outcomes(of: ids, childrenOf: parent, in: newest(), bytes: Self.childPageBytes)
+        return .json { json in
+            json.name("tasks")
+            json.array(of: documents) { $0.raw($1) }
+        }
+    }
+
+    /// The documents of as many children as fit in the limit, and at least of the first.
+    func outcomes(of ids: [String], childrenOf parent: TaskKey, in state: ClusterState, bytes limit: Int)
+        async throws(Problem) -> [[UInt8]]
+    {
+        try await Problem.offLoop { () -> [[UInt8]] in
             var documents: [[UInt8]] = []
             var missing: Set<String> = []
             var bytes = 0
@@ -119,15 +131,11 @@ extension WorkRoutes {
                     missing.insert(id)
                 }
                 bytes += document.count
-                if bytes > Self.childPageBytes, !documents.isEmpty { break }
+                if bytes > limit, !documents.isEmpty { break }
                 documents.append(document)
             }
             try refuseLostChildren(among: missing, of: parent, in: state)
             return documents
-        }
-        return .json { json in
-            json.name("tasks")
-            json.array(of: documents) { $0.raw($1) }
         }
     }
 

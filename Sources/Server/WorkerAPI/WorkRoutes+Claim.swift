@@ -27,7 +27,14 @@ extension WorkRoutes {
 
     private var waiters: ClaimWaiters { workers.waiters }
 
-    func claim(_ call: Call) async throws(Problem) -> Answer {
+    private struct Claim {
+        var command: JobsClaimed
+        let limit: Int
+        let isProtocolThree: Bool
+        var isInFlush = false
+    }
+
+    private func readClaim(_ call: Call) async throws(Problem) -> Claim {
         let known = [
             "queues", "worker", "agents", "max", "lease_seconds", "protocol", "version", "features", "conversations",
         ]
@@ -41,13 +48,17 @@ extension WorkRoutes {
         let limit = Int(fields.integer("max", 1...Int64(Limits.version1.jobsPerClaim)) ?? 1)
         command.agents =
             fields.texts("agents", 1...Limits.version1.identifierBytes, atMost: Limits.version1.agents) ?? []
-        command.isProtocolTwo = fields.integer("protocol", 1...2) == 2
+        let version = fields.integer("protocol", 1...3) ?? 1
+        command.isProtocolTwo = version >= 2
         command.version = fields.workerVersion() ?? ""
         let features = fields.texts("features", Self.featureBytes, atMost: Self.featuresPerClaim) ?? []
         // Every dry replay is for a version.
         command.supportsDryReplay = !command.version.isEmpty && features.contains("dry_replay")
         command.supportsConversations = fields.flag("conversations") == true && command.isProtocolTwo
         try fields.check()
+        if version == 3, !cluster.state.supportsBatches {
+            try await newest().require(version: ClusterState.batchesSince, for: "a claim with protocol 3")
+        }
         if command.isProtocolTwo || !command.agents.isEmpty, !cluster.state.keepsJournal {
             try await newest().require(version: ClusterState.journalSince, for: "a claim with agents or protocol 2")
         }
@@ -58,67 +69,114 @@ extension WorkRoutes {
             try await newest().require(version: ClusterState.conversationsSince, for: "a claim with conversations")
         }
         for queue in command.queues { try require(queue, call.caller) }
-        let permitted = try QueueAccess(call.caller, in: cluster.state).restricting(command)
-        let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
         command.queues.forEach(divergences.prepare)
-        let worker = WorkerPresence.Worker(permitted, tenant: call.tenant)
+        return Claim(command: command, limit: limit, isProtocolThree: version == 3)
+    }
+
+    /// The claim as the caller may make it now. Its key may have been revoked while it waited.
+    private func authorized(_ claim: Claim, _ call: Call) throws(Problem) -> JobsClaimed {
+        guard let caller = context.access.current(call.caller), caller.may(.workQueues) else {
+            throw Problem(AccessRefusal.invalid)
+        }
+        var command = try QueueAccess(caller, in: cluster.state).restricting(claim.command)
+        if cluster.state.supportsTeams { command.grant = caller.grant(in: cluster.state) }
+        return command
+    }
+
+    /// `POST /api/v1/work/claim`
+    func claim(_ call: Call) async throws(Problem) -> Answer {
+        var claim = try await readClaim(call)
+        let worker = WorkerPresence.Worker(try authorized(claim, call), tenant: call.tenant)
+        let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
         workers.presence.claimBegins(worker)
         defer { workers.presence.claimEnds(worker) }
+        // A hand-off and this node's own command both use it, so the worker gets the step whichever comes first.
+        let first = LeaseToken.Secret()
+        var offer: ClaimNotice?
+        defer { if let offer { workers.handOffs.withdraw(offer, lease: first.id) } }
         repeat {
-            guard let caller = context.access.current(call.caller) else { throw Problem(AccessRefusal.invalid) }
-            let allowed = try QueueAccess(caller, in: cluster.state).restricting(command)
+            let allowed = try authorized(claim, call)
+            var request = ClaimWaiters.Request(allowed, tenant: call.tenant, limit: claim.limit)
             // The caller's team may get another agent while the claim waits.
-            let end = caller.scope == nil ? deadline : min(deadline, .now + .seconds(1))
-            let share = await share(
-                for: ClaimWaiters.Request(allowed, tenant: call.tenant, limit: limit), until: end, call)
-            if share.isEmpty, ContinuousClock.now < end { break }
-            guard !share.isEmpty else { continue }
-            // Another node may have been faster.
-            let jobs = try await lease(share, with: command, call)
-            guard !jobs.isEmpty else { continue }
-            return .json { json in
-                json.name("jobs")
-                json.array(of: jobs) { $0.raw($1) }
+            let isScoped = context.access.current(call.caller)?.scope != nil
+            let end = isScoped ? min(deadline, .now + .seconds(1)) : deadline
+            let mayWait = ContinuousClock.now < end
+            // A claim that does not wait also gets the steps that other nodes have acknowledged.
+            if !mayWait { _ = try? await cluster.newest() }
+            var share = waiters.reserve(request)
+            if share.isEmpty, mayWait {
+                if claim.isProtocolThree, offer == nil {
+                    offer = workers.handOffs.offer(allowed, lease: first.id, tenant: call.tenant, until: deadline)
+                    if let offer { claim.command.offer = offer.claim.offer }
+                }
+                request.offeredLease = offer == nil ? nil : first.id
+                share = await waitForShare(request, until: end)
             }
-        } while ContinuousClock.now < deadline && !Task.isCancelled
+            let secrets = [first] + (0..<share.values.reduce(0, +)).dropFirst().map { _ in LeaseToken.Secret() }
+            if !share.isEmpty { try await commit(claim, share, under: secrets, call) }
+            if Task.isCancelled { break }
+            // Another node may have been faster.
+            let jobs = try await documents(leasedUnder: secrets, for: claim, call)
+            if !jobs.isEmpty {
+                offer = nil
+                if share.isEmpty { handedSteps.increment() }
+                return Self.answer(jobs: jobs)
+            }
+            if share.isEmpty, ContinuousClock.now < end { break }
+        } while ContinuousClock.now < deadline
         try requireLeader()
         return Answer(status: 204)
     }
 
-    private func share(
-        for request: ClaimWaiters.Request, until deadline: ContinuousClock.Instant, _ call: Call
-    ) async -> ClaimWaiters.Share {
-        guard ContinuousClock.now < deadline else {
-            // A claim that does not wait also gets the steps that other nodes have acknowledged.
-            _ = try? await cluster.newest()
-            return waiters.reserve(request)
+    /// The claim of a flush, which never waits.
+    /// - Parameter expected: how many steps the commands before it may make ready.
+    func claim(inFlush call: Call, expected: Int) async throws(Problem) -> Answer {
+        var claim = try await readClaim(call)
+        guard claim.isProtocolThree else { throw .invalid("protocol", "must be 3 in a flush") }
+        claim.isInFlush = true
+        let allowed = try authorized(claim, call)
+        let worker = WorkerPresence.Worker(allowed, tenant: call.tenant)
+        workers.presence.claimBegins(worker)
+        defer { workers.presence.claimEnds(worker) }
+        let share = waiters.reserve(ClaimWaiters.Request(allowed, tenant: call.tenant, limit: claim.limit))
+        let secrets = (0..<min(claim.limit, share.values.reduce(expected, +))).map { _ in LeaseToken.Secret() }
+        guard !secrets.isEmpty else { return Answer(status: 204) }
+        try await commit(claim, share, under: secrets, call)
+        let jobs = try await documents(leasedUnder: secrets, for: claim, call)
+        return jobs.isEmpty ? Answer(status: 204) : Self.answer(jobs: jobs)
+    }
+
+    private static func answer(jobs: [[UInt8]]) -> Answer {
+        .json { json in
+            json.name("jobs")
+            json.array(of: jobs) { $0.raw($1) }
         }
-        let share = waiters.reserve(request)
-        guard share.isEmpty else { return share }
-        return await context.waits.run(limit: limits.waiters) { [waiters] in
+    }
+
+    private func waitForShare(_ request: ClaimWaiters.Request, until deadline: ContinuousClock.Instant) async
+        -> ClaimWaiters.Share
+    {
+        await context.waits.run(limit: limits.waiters) { [waiters] in
             await waiters.wait(request, until: deadline)
         } ?? [:]
     }
 
-    /// Commits a claim, and returns the documents of its jobs.
-    private func lease(_ share: ClaimWaiters.Share, with claim: JobsClaimed, _ call: Call) async throws(Problem)
-        -> [[UInt8]]
+    private func commit(
+        _ claim: Claim, _ share: ClaimWaiters.Share, under secrets: [LeaseToken.Secret], _ call: Call
+    ) async throws(Problem) {
+        defer { waiters.release(share) }
+        // The worker may have gone while it waited.
+        if Task.isCancelled { return }
+        var command = try authorized(claim, call)
+        command.leaseSha256 = secrets.map { Data($0.id.bytes) }
+        if case .rejected(let rejection) = try await propose(.jobsClaimed(command), call) { throw Problem(rejection) }
+    }
+
+    private func documents(leasedUnder secrets: [LeaseToken.Secret], for claim: Claim, _ call: Call)
+        async throws(Problem) -> [[UInt8]]
     {
-        let secrets = (0..<share.values.reduce(0, +)).map { _ in LeaseToken.Secret() }
-        do {
-            defer { waiters.release(share) }
-            // The worker may have gone, or its key may have been revoked, while it waited.
-            if Task.isCancelled { return [] }
-            guard let caller = context.access.current(call.caller), caller.may(.workQueues) else {
-                throw Problem(AccessRefusal.invalid)
-            }
-            var command = try QueueAccess(caller, in: cluster.state).restricting(claim)
-            if cluster.state.supportsTeams { command.grant = caller.grant(in: cluster.state) }
-            command.leaseSha256 = secrets.map { Data($0.id.bytes) }
-            if case .rejected(let rejection) = try await propose(.jobsClaimed(command), call) {
-                throw Problem(rejection)
-            }
-        }
+        // A hand-off has the permissions that the caller had when it began to wait.
+        let agents = claim.command.hasOffer ? try authorized(claim, call).agents : []
         let state = cluster.state
         let leases = secrets.map(\.id)
         var preparing: Task<Void, Never>?
@@ -130,7 +188,7 @@ extension WorkRoutes {
             let token = LeaseToken(secret, for: job, at: state.revision)
             let step = step(of: job, token)
             // The log has limited the claim by all but the results of other tasks.
-            guard bytes <= Self.largestResponseBytes else {
+            guard bytes <= Self.largestResponseBytes, agents.isEmpty || agents.contains(job.plan.agent) else {
                 _ = try? await step.complete(.release, at: clock())
                 continue
             }
@@ -139,8 +197,16 @@ extension WorkRoutes {
                 preparing = workers.leases.hold(leases, for: Self.longestPreparation)
             }
             do throws(Problem) {
-                let room = claim.isProtocolTwo ? Self.claimResponseBytes - bytes : nil
-                try await document.load(in: state, tasks, values, within: room)
+                let room = claim.command.isProtocolTwo ? Self.claimResponseBytes - bytes : nil
+                if claim.isInFlush, !job.task.spec.dependsOn.isEmpty {
+                    // The other results of the flush must not wait for PostgreSQL.
+                    document.isDeferred = true
+                } else {
+                    try await document.load(in: state, tasks, values, within: room)
+                }
+                if claim.isProtocolThree, job.task.spec.isTurn, let room {
+                    document.opening = try? await opening(ofTurn: step, within: room)
+                }
                 documents.append(document.encoded())
                 bytes += documents[documents.count - 1].count
             } catch {

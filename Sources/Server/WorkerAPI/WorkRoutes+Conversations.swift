@@ -6,6 +6,16 @@ import Orchestration
 import SwiftProtobuf
 import Workers
 
+/// What a turn's job carries with protocol 3, so that the turn starts without another request.
+struct TurnOpening {
+    static let tailItems: UInt64 = 200
+    static let tailBytes: UInt64 = 64 << 10
+
+    /// The response of `POST /api/v1/work/conversation`.
+    let start: [UInt8]
+    var historyTail: [[UInt8]] = []
+}
+
 extension WorkRoutes {
     private struct LeasedTurn {
         let conversation: ConversationRecord
@@ -22,7 +32,33 @@ extension WorkRoutes {
         var fields = try fields(of: call, known: ["lease"])
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
-        let leased = try await leasedTurn(text, call)
+        return try await start(of: leasedTurn(readingLease(text, call)))
+    }
+
+    /// It has only what the node has itself, because a claim must not wait for PostgreSQL.
+    /// Nil if it is too large, or follows unfinished turns.
+    func opening(ofTurn step: LeasedStep, within room: Int) async throws(Problem) -> TurnOpening? {
+        let leased = try leasedTurn(step)
+        let conversation = leased.conversation
+        let bytes = leased.turn.message.length + conversation.state.length
+        guard bytes <= room, conversation.uncommittedTurns(before: UInt64(leased.turn.number)).isEmpty else {
+            return nil
+        }
+        var opening = TurnOpening(start: try await start(of: leased).body)
+        var bytesLeft = min(TurnOpening.tailBytes, UInt64(room) - bytes)
+        let length = conversation.historyLength
+        for position in (length - min(length, TurnOpening.tailItems)..<length).reversed() {
+            guard let number = conversation.itemNumbers(from: position).first, number >= conversation.firstResidentItem,
+                let item = leased.state.historyItem(number, of: conversation), item.length <= bytesLeft
+            else { break }
+            bytesLeft -= item.length
+            opening.historyTail.append(try await leased.state.bytes(of: item))
+        }
+        opening.historyTail.reverse()
+        return opening
+    }
+
+    private func start(of leased: LeasedTurn) async throws(Problem) -> Answer {
         let message = try await leased.state.bytes(of: leased.turn.message)
         let value = try await leased.state.bytes(of: leased.conversation.state)
         var unfinished: [[UInt8]] = []
@@ -48,13 +84,12 @@ extension WorkRoutes {
         let start = fields.integer("start", Int64(HistoryPage.starts.lowerBound)...Int64(HistoryPage.starts.upperBound))
         let limit = fields.integer("limit", 1...Int64(HistoryPage.requestedItems.upperBound)).map { Int($0) }
         try fields.check()
-        let leased = try await leasedTurn(text, call)
+        let leased = try await leasedTurn(readingLease(text, call))
         return try await HistoryPage.read(leased.found, start: Int(start ?? 0), limit: limit, with: conversations)
             .answer
     }
 
-    private func leasedTurn(_ text: String, _ call: Call) async throws(Problem) -> LeasedTurn {
-        let step = try await readingLease(text, call)
+    private func leasedTurn(_ step: LeasedStep) throws(Problem) -> LeasedTurn {
         guard step.job.task.spec.isTurn else { throw .invalid("lease", "is not for a turn of a conversation") }
         let state = cluster.state
         // A later turn may have committed since the lease was checked.

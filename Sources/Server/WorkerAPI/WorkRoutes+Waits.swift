@@ -18,6 +18,7 @@ extension WorkRoutes {
     func wait(_ call: Call) async throws(Problem) -> Answer {
         let known = [
             "lease", "name", "call", "started", "topics", "children", "any", "seconds", "until", "take", "approval",
+            "receive",
         ]
         let body = try JSONNode.object(call.body, fields: known, limits)
         var fields = BodyFields(body)
@@ -31,6 +32,7 @@ extension WorkRoutes {
         if command.wait.hasApproval {
             try cluster.state.require(version: ClusterState.agentControlSince, for: "a wait for an approval")
         }
+        if command.receives { try cluster.state.require(version: ClusterState.batchesSince, for: "receive") }
         command.holder = step.token.holder
         command.startedWall = started.map(step.job.wall) ?? 0
         let current = try await Problem.reporting { try await wait(for: command, of: step, until: deadline) }
@@ -49,7 +51,7 @@ extension WorkRoutes {
     private var wallTime: UInt64 { UInt64(clamping: clock().microsecondsSince1970) }
 
     /// Stores the wait, and returns its status once it has ended or the request cannot wait any longer.
-    private func wait(
+    func wait(
         for command: WaitRequested, of step: LeasedStep, until deadline: ContinuousClock.Instant
     ) async throws(WorkerError) -> LeasedStep.WaitStatus {
         try step.requireProtocolTwo(for: "a wait")
@@ -103,12 +105,13 @@ extension WorkRoutes {
         command.details = Payload(bytes: Array(call.body[details.range]))
     }
 
-    private func waitCommand(_ fields: inout BodyFields, isForApproval: Bool) -> WaitRequested {
+    func waitCommand(_ fields: inout BodyFields, isForApproval: Bool) -> WaitRequested {
         let bounds = Limits.version1
         var command = WaitRequested()
         command.name = fields.requiredText("name", 1...bounds.checkpointNameBytes)
         command.call = fields.text("call", 0...bounds.callBytes) ?? ""
         command.takesOutcome = fields.flag("take") ?? true
+        command.receives = fields.flag("receive") ?? false
         command.wait.topics = fields.texts("topics", 1...bounds.topicBytes, atMost: bounds.topicsPerWait) ?? []
         command.wait.children =
             fields.texts("children", 1...bounds.identifierBytes, atMost: bounds.childrenPerTask) ?? []

@@ -31,6 +31,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     let checkpoints: Counter
     let children: ChildSubmission
     let spawned: Counter
+    let handedSteps: Counter
     let divergences: DivergenceCounter
 
     package init(
@@ -45,6 +46,8 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         self.children = children
         spawned = context.registry.counter(
             "amas_worker_children_total", help: "Child tasks that workers started through this node.")
+        handedSteps = context.registry.counter(
+            "amas_worker_hand_offs_total", help: "Steps that claims on this node got without a log entry of their own.")
         divergences = DivergenceCounter(context.registry)
         values = ValueStore(files: files, vault: journal.policy.vault)
         reports = context.registry.counters(
@@ -110,6 +113,10 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 "wait", "wait_work", "Wait for a message, children or a time, and store the outcome as a checkpoint.",
                 headers: ["Prefer"], body: "WorkWait",
                 [.init(200, "Whether the wait has ended, and how.", schema: "WaitStatus"), stale], wait),
+            route(
+                "join", "join_children", "Wait for children, and store their results as a checkpoint.",
+                headers: ["Prefer"], body: "WorkJoin",
+                [.init(200, "The results, once all have finished.", schema: "JoinStatus"), stale, lost], join),
             route(
                 "spawn", "spawn_child", "Start a child task, and store its ID as a checkpoint.", body: "WorkSpawn",
                 [.init(200, "The value has the child's task_id.", schema: "Checkpoint"), stale], spawn),

@@ -231,7 +231,7 @@ struct FuzzTests {
 
         mutating func note(_ applied: Applied) {
             switch applied.outcome {
-            case .done, .task: accepted += 1
+            case .done, .task, .batch: accepted += 1
             case .replayed: names.insert("replayed")
             case .rejected(let rejection): names.insert(String("\(rejection)".prefix { $0 != "(" }))
             }

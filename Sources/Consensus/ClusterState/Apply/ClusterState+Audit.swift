@@ -13,7 +13,7 @@ extension ClusterState {
         var remark: String?
         act.resultCode = .done
         switch outcome {
-        case .done, .task: break
+        case .done, .task, .batch: break
         case .replayed(let task, _):
             // A repeated submission brings another id; the task is the one that the first has made.
             act.resource = "task/\(task.id)"

@@ -35,6 +35,7 @@ extension ClusterState {
             recordClaim(choice)
             claimed += 1
         }
+        if claimed > 0, command.hasOffer { useOffer(of: command) }
         return .done(count: claimed)
     }
 

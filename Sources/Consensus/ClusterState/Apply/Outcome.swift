@@ -1,3 +1,5 @@
+import FoundationEssentials
+
 /// The answer to a command: the same on every node, and the same again when the command is repeated.
 public enum Outcome: Equatable, Sendable {
     /// Done. The count is that of timers fired, tasks persisted and the like; 0 also where there was nothing to do.
@@ -8,6 +10,8 @@ public enum Outcome: Equatable, Sendable {
     case replayed(TaskKey, Revision)
     /// Nothing changed.
     case rejected(Rejection)
+    /// The outcome of each command of a batch.
+    case batch([Outcome])
 }
 
 /// Why a command changed nothing.
@@ -130,6 +134,9 @@ extension Outcome {
         case .rejected(let rejection):
             record.code = .rejected
             Self.write(rejection, to: &record)
+        case .batch(let outcomes):
+            record.code = .batch
+            record.parts = outcomes.map { Data(CanonicalEncoder.bytes(of: $0.record)) }
         }
         return record
     }
@@ -194,6 +201,11 @@ extension Outcome {
         case .rejected:
             guard let rejection = Self.rejection(of: record) else { return nil }
             self = .rejected(rejection)
+        case .batch:
+            let parts: [OutcomeRecord] = record.parts.compactMap { CanonicalDecoder.read(ArraySlice($0)) }
+            let outcomes = parts.filter { $0.code != .batch }.compactMap { Outcome($0, tenant: tenant) }
+            guard outcomes.count == record.parts.count else { return nil }
+            self = .batch(outcomes)
         case .unspecified, .UNRECOGNIZED:
             return nil
         }

@@ -985,6 +985,15 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .streamsWritten(newValue)}
   }
 
+  /// (since 13)
+  public var commandsBatched: CommandsBatched {
+    get {
+      if case .commandsBatched(let v)? = _storage._body {return v}
+      return CommandsBatched()
+    }
+    set {_uniqueStorage()._body = .commandsBatched(newValue)}
+  }
+
   /// The archive of conversations (since 13)
   public var conversationArchiveOpened: ConversationArchiveOpened {
     get {
@@ -1113,6 +1122,16 @@ public nonisolated struct Command: @unchecked Sendable {
   /// Clears the value of `booking`. Subsequent reads from it will return its default value.
   public mutating func clearBooking() {_uniqueStorage()._booking = nil}
 
+  /// A waiting claim, which gets the step that the command makes ready (since 13).
+  public var handOff: JobsClaimed {
+    get {_storage._handOff ?? JobsClaimed()}
+    set {_uniqueStorage()._handOff = newValue}
+  }
+  /// Returns true if `handOff` has been explicitly set.
+  public var hasHandOff: Bool {_storage._handOff != nil}
+  /// Clears the value of `handOff`. Subsequent reads from it will return its default value.
+  public mutating func clearHandOff() {_uniqueStorage()._handOff = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1200,6 +1219,8 @@ public nonisolated struct Command: @unchecked Sendable {
     case childSpawned(ChildSpawned)
     case messageSent(MessageSent)
     case streamsWritten(StreamsWritten)
+    /// (since 13)
+    case commandsBatched(CommandsBatched)
     /// The archive of conversations (since 13)
     case conversationArchiveOpened(ConversationArchiveOpened)
     case conversationsStored(ConversationsStored)
@@ -1895,6 +1916,138 @@ public nonisolated struct JobReported: Sendable {
 
   fileprivate var _report: StepCompleted? = nil
   fileprivate var _conversation: ConversationChange? = nil
+}
+
+/// The commands of one flush of a worker, applied in order (since 13). Each has its own outcome.
+public nonisolated struct CommandsBatched: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var commands: [BatchedCommand] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct BatchedCommand: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// After a rejection, the later commands with the same number are rejected as stale.
+  public var chain: UInt32 {
+    get {_storage._chain}
+    set {_uniqueStorage()._chain = newValue}
+  }
+
+  public var act: Act {
+    get {_storage._act ?? Act()}
+    set {_uniqueStorage()._act = newValue}
+  }
+  /// Returns true if `act` has been explicitly set.
+  public var hasAct: Bool {_storage._act != nil}
+  /// Clears the value of `act`. Subsequent reads from it will return its default value.
+  public mutating func clearAct() {_uniqueStorage()._act = nil}
+
+  public var body: OneOf_Body? {
+    get {return _storage._body}
+    set {_uniqueStorage()._body = newValue}
+  }
+
+  public var checkpointSaved: CheckpointSaved {
+    get {
+      if case .checkpointSaved(let v)? = _storage._body {return v}
+      return CheckpointSaved()
+    }
+    set {_uniqueStorage()._body = .checkpointSaved(newValue)}
+  }
+
+  public var streamsWritten: StreamsWritten {
+    get {
+      if case .streamsWritten(let v)? = _storage._body {return v}
+      return StreamsWritten()
+    }
+    set {_uniqueStorage()._body = .streamsWritten(newValue)}
+  }
+
+  public var waitRequested: WaitRequested {
+    get {
+      if case .waitRequested(let v)? = _storage._body {return v}
+      return WaitRequested()
+    }
+    set {_uniqueStorage()._body = .waitRequested(newValue)}
+  }
+
+  public var childSpawned: ChildSpawned {
+    get {
+      if case .childSpawned(let v)? = _storage._body {return v}
+      return ChildSpawned()
+    }
+    set {_uniqueStorage()._body = .childSpawned(newValue)}
+  }
+
+  public var jobReported: JobReported {
+    get {
+      if case .jobReported(let v)? = _storage._body {return v}
+      return JobReported()
+    }
+    set {_uniqueStorage()._body = .jobReported(newValue)}
+  }
+
+  public var stepSuspended: StepSuspended {
+    get {
+      if case .stepSuspended(let v)? = _storage._body {return v}
+      return StepSuspended()
+    }
+    set {_uniqueStorage()._body = .stepSuspended(newValue)}
+  }
+
+  public var approvalRequested: ApprovalRequested {
+    get {
+      if case .approvalRequested(let v)? = _storage._body {return v}
+      return ApprovalRequested()
+    }
+    set {_uniqueStorage()._body = .approvalRequested(newValue)}
+  }
+
+  public var replayReported: ReplayReported {
+    get {
+      if case .replayReported(let v)? = _storage._body {return v}
+      return ReplayReported()
+    }
+    set {_uniqueStorage()._body = .replayReported(newValue)}
+  }
+
+  /// Only as the last command.
+  public var jobsClaimed: JobsClaimed {
+    get {
+      if case .jobsClaimed(let v)? = _storage._body {return v}
+      return JobsClaimed()
+    }
+    set {_uniqueStorage()._body = .jobsClaimed(newValue)}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public nonisolated enum OneOf_Body: Equatable, Sendable {
+    case checkpointSaved(CheckpointSaved)
+    case streamsWritten(StreamsWritten)
+    case waitRequested(WaitRequested)
+    case childSpawned(ChildSpawned)
+    case jobReported(JobReported)
+    case stepSuspended(StepSuspended)
+    case approvalRequested(ApprovalRequested)
+    case replayReported(ReplayReported)
+    /// Only as the last command.
+    case jobsClaimed(JobsClaimed)
+
+  }
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// A piece of a result that is larger than a command. The upload is known by task, epoch and digest; its result is seen by
@@ -2975,12 +3128,13 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{4}O\u{1}commands_batched\0\u{3}hand_off\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
     var _act: Act? = nil
     var _booking: Booking? = nil
+    var _handOff: JobsClaimed? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2994,6 +3148,7 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       _body = source._body
       _act = source._act
       _booking = source._booking
+      _handOff = source._handOff
     }
   }
 
@@ -4080,6 +4235,20 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .conversationTokensEnded(v)
           }
         }()
+        case 280: try {
+          var v: CommandsBatched?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .commandsBatched(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .commandsBatched(v)
+          }
+        }()
+        case 281: try { try decoder.decodeSingularMessageField(value: &_storage._handOff) }()
         default: break
         }
       }
@@ -4430,8 +4599,15 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
         guard case .conversationTokensEnded(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 201)
       }()
+      case .commandsBatched?: try {
+        guard case .commandsBatched(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
+      }()
       default: break
       }
+      try { if let v = _storage._handOff {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 281)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4444,6 +4620,7 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
         if _storage._body != rhs_storage._body {return false}
         if _storage._act != rhs_storage._act {return false}
         if _storage._booking != rhs_storage._booking {return false}
+        if _storage._handOff != rhs_storage._handOff {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5692,6 +5869,272 @@ nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs._report != rhs._report {return false}
     if lhs.forgotten != rhs.forgotten {return false}
     if lhs._conversation != rhs._conversation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CommandsBatched: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".CommandsBatched"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}commands\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.commands) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.commands.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.commands, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CommandsBatched, rhs: CommandsBatched) -> Bool {
+    if lhs.commands != rhs.commands {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension BatchedCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BatchedCommand"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chain\0\u{1}act\0\u{3}checkpoint_saved\0\u{3}streams_written\0\u{3}wait_requested\0\u{3}child_spawned\0\u{3}job_reported\0\u{3}step_suspended\0\u{3}approval_requested\0\u{3}replay_reported\0\u{3}jobs_claimed\0")
+
+  fileprivate class _StorageClass {
+    var _chain: UInt32 = 0
+    var _act: Act? = nil
+    var _body: BatchedCommand.OneOf_Body?
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _chain = source._chain
+      _act = source._act
+      _body = source._body
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._chain) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._act) }()
+        case 3: try {
+          var v: CheckpointSaved?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .checkpointSaved(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .checkpointSaved(v)
+          }
+        }()
+        case 4: try {
+          var v: StreamsWritten?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .streamsWritten(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .streamsWritten(v)
+          }
+        }()
+        case 5: try {
+          var v: WaitRequested?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .waitRequested(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .waitRequested(v)
+          }
+        }()
+        case 6: try {
+          var v: ChildSpawned?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .childSpawned(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .childSpawned(v)
+          }
+        }()
+        case 7: try {
+          var v: JobReported?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .jobReported(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .jobReported(v)
+          }
+        }()
+        case 8: try {
+          var v: StepSuspended?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .stepSuspended(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .stepSuspended(v)
+          }
+        }()
+        case 9: try {
+          var v: ApprovalRequested?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .approvalRequested(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .approvalRequested(v)
+          }
+        }()
+        case 10: try {
+          var v: ReplayReported?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .replayReported(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .replayReported(v)
+          }
+        }()
+        case 11: try {
+          var v: JobsClaimed?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .jobsClaimed(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .jobsClaimed(v)
+          }
+        }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._chain != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._chain, fieldNumber: 1)
+      }
+      try { if let v = _storage._act {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      switch _storage._body {
+      case .checkpointSaved?: try {
+        guard case .checkpointSaved(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .streamsWritten?: try {
+        guard case .streamsWritten(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case .waitRequested?: try {
+        guard case .waitRequested(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .childSpawned?: try {
+        guard case .childSpawned(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      }()
+      case .jobReported?: try {
+        guard case .jobReported(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .stepSuspended?: try {
+        guard case .stepSuspended(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      case .approvalRequested?: try {
+        guard case .approvalRequested(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      }()
+      case .replayReported?: try {
+        guard case .replayReported(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      }()
+      case .jobsClaimed?: try {
+        guard case .jobsClaimed(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case nil: break
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: BatchedCommand, rhs: BatchedCommand) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._chain != rhs_storage._chain {return false}
+        if _storage._act != rhs_storage._act {return false}
+        if _storage._body != rhs_storage._body {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -79,6 +79,7 @@ public nonisolated enum OutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable {
   case task // = 2
   case replayed // = 3
   case rejected // = 4
+  case batch // = 5
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -92,6 +93,7 @@ public nonisolated enum OutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 2: self = .task
     case 3: self = .replayed
     case 4: self = .rejected
+    case 5: self = .batch
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -103,6 +105,7 @@ public nonisolated enum OutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .task: return 2
     case .replayed: return 3
     case .rejected: return 4
+    case .batch: return 5
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -114,6 +117,7 @@ public nonisolated enum OutcomeCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .task,
     .replayed,
     .rejected,
+    .batch,
   ]
 
 }
@@ -624,6 +628,9 @@ public nonisolated struct OutcomeRecord: Sendable {
   public var rejectionSubject: String = String()
 
   public var rejectionValue: UInt64 = 0
+
+  /// The encoded record of each command of a batch (since 13).
+  public var parts: [Data] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2313,7 +2320,7 @@ nonisolated extension NodeStatusCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension OutcomeCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OUTCOME_CODE_UNSPECIFIED\0\u{1}OUTCOME_CODE_DONE\0\u{1}OUTCOME_CODE_TASK\0\u{1}OUTCOME_CODE_REPLAYED\0\u{1}OUTCOME_CODE_REJECTED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OUTCOME_CODE_UNSPECIFIED\0\u{1}OUTCOME_CODE_DONE\0\u{1}OUTCOME_CODE_TASK\0\u{1}OUTCOME_CODE_REPLAYED\0\u{1}OUTCOME_CODE_REJECTED\0\u{1}OUTCOME_CODE_BATCH\0")
 }
 
 nonisolated extension EffectStateCode: SwiftProtobuf._ProtoNameProviding {
@@ -2616,7 +2623,7 @@ nonisolated extension SessionRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension OutcomeRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OutcomeRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{3}task_id\0\u{1}revision\0\u{1}count\0\u{1}rejection\0\u{3}rejection_subject\0\u{3}rejection_value\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{3}task_id\0\u{1}revision\0\u{1}count\0\u{1}rejection\0\u{3}rejection_subject\0\u{3}rejection_value\0\u{2}Q\u{4}parts\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2631,6 +2638,7 @@ nonisolated extension OutcomeRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.rejection) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.rejectionSubject) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.rejectionValue) }()
+      case 280: try { try decoder.decodeRepeatedBytesField(value: &self.parts) }()
       default: break
       }
     }
@@ -2658,6 +2666,9 @@ nonisolated extension OutcomeRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.rejectionValue != 0 {
       try visitor.visitSingularUInt64Field(value: self.rejectionValue, fieldNumber: 7)
     }
+    if !self.parts.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.parts, fieldNumber: 280)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2669,6 +2680,7 @@ nonisolated extension OutcomeRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.rejection != rhs.rejection {return false}
     if lhs.rejectionSubject != rhs.rejectionSubject {return false}
     if lhs.rejectionValue != rhs.rejectionValue {return false}
+    if lhs.parts != rhs.parts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -106,6 +106,9 @@ public nonisolated struct QueueRecord: Sendable {
   /// Clears the value of `deployment`. Subsequent reads from it will return its default value.
   public mutating func clearDeployment() {self._deployment = nil}
 
+  /// The highest number of a `ClaimOffer` that has got a step (since 13).
+  public var usedOffer: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -290,7 +293,7 @@ nonisolated extension HeldTasksDecided: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".QueueRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}per_minute\0\u{3}next_at\0\u{3}resume_at\0\u{1}turns\0\u{1}deployment\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}per_minute\0\u{3}next_at\0\u{3}resume_at\0\u{1}turns\0\u{1}deployment\0\u{4}S\u{4}used_offer\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -303,6 +306,7 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.resumeAt) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.turns) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._deployment) }()
+      case 280: try { try decoder.decodeSingularFixed64Field(value: &self.usedOffer) }()
       default: break
       }
     }
@@ -328,6 +332,9 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._deployment {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    if self.usedOffer != 0 {
+      try visitor.visitSingularFixed64Field(value: self.usedOffer, fieldNumber: 280)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -337,6 +344,7 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.resumeAt != rhs.resumeAt {return false}
     if lhs.turns != rhs.turns {return false}
     if lhs._deployment != rhs._deployment {return false}
+    if lhs.usedOffer != rhs.usedOffer {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

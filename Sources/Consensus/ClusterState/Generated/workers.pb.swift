@@ -423,6 +423,9 @@ public nonisolated struct Lease: Sendable {
   /// The estimate of the call that set `is_over_budget`, if the task asks for a higher budget (since 13).
   public var uncoveredMicroUsd: UInt64 = 0
 
+  /// The wait that takes a message in the entry that sends it (since 13).
+  public var receivingWait: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -522,11 +525,73 @@ public nonisolated struct JobsClaimed: Sendable {
 
   public var supportsConversations: Bool = false
 
+  /// Set if other nodes may propose this claim's first digest too.
+  public var offer: ClaimOffer {
+    get {_offer ?? ClaimOffer()}
+    set {_offer = newValue}
+  }
+  /// Returns true if `offer` has been explicitly set.
+  public var hasOffer: Bool {self._offer != nil}
+  /// Clears the value of `offer`. Subsequent reads from it will return its default value.
+  public mutating func clearOffer() {self._offer = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _grant: Grant? = nil
+  fileprivate var _offer: ClaimOffer? = nil
+}
+
+/// Identifies a claim that waits on a node (since 13).
+public nonisolated struct ClaimOffer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Orders the offers for a queue. Using one invalidates it and all lower ones.
+  public var number: UInt64 = 0
+
+  public var nodeID: UInt64 = 0
+
+  public var bootID: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// Announces a waiting claim to all nodes. It is not part of the log.
+public nonisolated struct ClaimNotice: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var tenant: String {
+    get {_storage._tenant}
+    set {_uniqueStorage()._tenant = newValue}
+  }
+
+  public var claim: JobsClaimed {
+    get {_storage._claim ?? JobsClaimed()}
+    set {_uniqueStorage()._claim = newValue}
+  }
+  /// Returns true if `claim` has been explicitly set.
+  public var hasClaim: Bool {_storage._claim != nil}
+  /// Clears the value of `claim`. Subsequent reads from it will return its default value.
+  public mutating func clearClaim() {_uniqueStorage()._claim = nil}
+
+  /// How long it may be proposed; 0 withdraws it.
+  public var milliseconds: UInt32 {
+    get {_storage._milliseconds}
+    set {_uniqueStorage()._milliseconds = newValue}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The leader has had no heartbeat for these leases. Refused if the proposer's term is not the current one.
@@ -813,6 +878,12 @@ public nonisolated struct WaitRequested: @unchecked Sendable {
   public var takesOutcome: Bool {
     get {_storage._takesOutcome}
     set {_uniqueStorage()._takesOutcome = newValue}
+  }
+
+  /// Makes it the lease's `receiving_wait` (since 13).
+  public var receives: Bool {
+    get {_storage._receives}
+    set {_uniqueStorage()._receives = newValue}
   }
 
   /// What a user decides on, if the wait is for an approval. The details are JSON (since 13).
@@ -1385,7 +1456,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lease"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}\u{8}uncovered_micro_usd\0\u{4}H\u{1}moved_model_calls\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}\u{8}uncovered_micro_usd\0\u{4}H\u{1}moved_model_calls\0\u{4}~\u{2}receiving_wait\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1405,6 +1476,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
       case 10: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
       case 18: try { try decoder.decodeSingularUInt64Field(value: &self.uncoveredMicroUsd) }()
       case 90: try { try decoder.decodeSingularBoolField(value: &self.movedModelCalls) }()
+      case 280: try { try decoder.decodeSingularStringField(value: &self.receivingWait) }()
       default: break
       }
     }
@@ -1451,6 +1523,9 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if self.movedModelCalls != false {
       try visitor.visitSingularBoolField(value: self.movedModelCalls, fieldNumber: 90)
     }
+    if !self.receivingWait.isEmpty {
+      try visitor.visitSingularStringField(value: self.receivingWait, fieldNumber: 280)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1467,6 +1542,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
     if lhs.movedModelCalls != rhs.movedModelCalls {return false}
     if lhs.uncoveredMicroUsd != rhs.uncoveredMicroUsd {return false}
+    if lhs.receivingWait != rhs.receivingWait {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1578,7 +1654,7 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobsClaimed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}C\u{2}supports_conversations\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}C\u{2}supports_conversations\0\u{2}L\u{2}offer\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1596,6 +1672,7 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 8: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
       case 140: try { try decoder.decodeSingularBoolField(value: &self.supportsConversations) }()
+      case 280: try { try decoder.decodeSingularMessageField(value: &self._offer) }()
       default: break
       }
     }
@@ -1636,6 +1713,9 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.supportsConversations != false {
       try visitor.visitSingularBoolField(value: self.supportsConversations, fieldNumber: 140)
     }
+    try { if let v = self._offer {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1650,6 +1730,131 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.version != rhs.version {return false}
     if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
     if lhs.supportsConversations != rhs.supportsConversations {return false}
+    if lhs._offer != rhs._offer {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ClaimOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ClaimOffer"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{3}node_id\0\u{3}boot_id\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.nodeID) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.bootID) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.number != 0 {
+      try visitor.visitSingularFixed64Field(value: self.number, fieldNumber: 1)
+    }
+    if self.nodeID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.nodeID, fieldNumber: 2)
+    }
+    if self.bootID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.bootID, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ClaimOffer, rhs: ClaimOffer) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.bootID != rhs.bootID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ClaimNotice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ClaimNotice"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{1}claim\0\u{1}milliseconds\0")
+
+  fileprivate class _StorageClass {
+    var _tenant: String = String()
+    var _claim: JobsClaimed? = nil
+    var _milliseconds: UInt32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _tenant = source._tenant
+      _claim = source._claim
+      _milliseconds = source._milliseconds
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._claim) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._milliseconds) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._tenant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 1)
+      }
+      try { if let v = _storage._claim {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._milliseconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._milliseconds, fieldNumber: 3)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ClaimNotice, rhs: ClaimNotice) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._tenant != rhs_storage._tenant {return false}
+        if _storage._claim != rhs_storage._claim {return false}
+        if _storage._milliseconds != rhs_storage._milliseconds {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2060,7 +2265,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WaitRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0\u{2}Y\u{2}subject\0\u{1}details\0\u{4}'is_public\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0\u{2}Y\u{2}subject\0\u{1}details\0\u{4}'is_public\0\u{2}P\u{1}receives\0")
 
   fileprivate class _StorageClass {
     var _holder: StepHolder? = nil
@@ -2070,6 +2275,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
     var _wait: WaitRecord? = nil
     var _timeoutMilliseconds: UInt64? = nil
     var _takesOutcome: Bool = false
+    var _receives: Bool = false
     var _subject: String = String()
     var _details: Payload? = nil
     var _isPublic: Bool = false
@@ -2090,6 +2296,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       _wait = source._wait
       _timeoutMilliseconds = source._timeoutMilliseconds
       _takesOutcome = source._takesOutcome
+      _receives = source._receives
       _subject = source._subject
       _details = source._details
       _isPublic = source._isPublic
@@ -2121,6 +2328,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         case 160: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
         case 161: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
         case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
+        case 280: try { try decoder.decodeSingularBoolField(value: &_storage._receives) }()
         default: break
         }
       }
@@ -2163,6 +2371,9 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
       if _storage._isPublic != false {
         try visitor.visitSingularBoolField(value: _storage._isPublic, fieldNumber: 200)
       }
+      if _storage._receives != false {
+        try visitor.visitSingularBoolField(value: _storage._receives, fieldNumber: 280)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2179,6 +2390,7 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
         if _storage._wait != rhs_storage._wait {return false}
         if _storage._timeoutMilliseconds != rhs_storage._timeoutMilliseconds {return false}
         if _storage._takesOutcome != rhs_storage._takesOutcome {return false}
+        if _storage._receives != rhs_storage._receives {return false}
         if _storage._subject != rhs_storage._subject {return false}
         if _storage._details != rhs_storage._details {return false}
         if _storage._isPublic != rhs_storage._isPublic {return false}

@@ -33,7 +33,8 @@ extension Cluster {
     func proposeUntilApplied(
         _ body: Command.OneOf_Body, tenant: String, booking: Booking?
     ) async throws(RequestError) -> Outcome {
-        try await propose(body, tenant: tenant, act: nil, despiteCongestion: false, untilApplied: true, booking: booking)
+        try await propose(
+            body, tenant: tenant, act: nil, despiteCongestion: false, untilApplied: true, booking: booking)
     }
 
     private func propose(
@@ -47,6 +48,7 @@ extension Cluster {
         guard !body.bringsWork || hasRoomForWork else { throw .diskFull }
         guard !body.bringsWork || despiteCongestion || !server.isCongested else { throw .overloaded }
         guard mayPropose(command) else { return .rejected(.invalid(field: "machine_version")) }
+        if let claim = waitingClaims.take(for: body, tenant: tenant, in: machine.state) { command.handOff = claim }
         let current = Telemetry.TraceContext.current
         let span = current?.startSpan("raft.propose", ofKind: .producer, ["amas.command": .string(body.name)])
         let trace = (span?.traceContext ?? current).map(Envelope.Trace.init) ?? .none
@@ -100,6 +102,11 @@ extension Cluster {
             ).encoded()
         } catch {
             switch error {
+            case .tooLarge where command.hasHandOff:
+                var plain = command
+                plain.clearHandOff()
+                return try encode(
+                    plain, session: session, sequence: sequence, floor: floor, tenant: tenant, trace: trace)
             case .tooLarge(_, let limit): throw .tooLarge(limitBytes: Int(limit))
             }
         }

@@ -19,6 +19,7 @@ public final class Cluster: Sendable {
     let sessionGate: SessionGate
     let pendingCosts: PendingCosts
     let pendingSpending: PendingSpending
+    let waitingClaims = WaitingClaims()
     let pace = DutyPace()
     let contact = LeaderContact()
     let hashes: Mutex<HashExchange>
@@ -149,7 +150,7 @@ public final class Cluster: Sendable {
     private static func reportRefusals(in batch: AppliedBatch, _ logger: Logger) {
         for applied in batch.applied where applied.session == nil {
             switch applied.outcome {
-            case .done, .task, .replayed, .rejected(.stale), .rejected(.clusterExists): continue
+            case .done, .task, .replayed, .batch, .rejected(.stale), .rejected(.clusterExists): continue
             case .rejected(let reason):
                 logger.warning(
                     "command rejected",
@@ -169,6 +170,7 @@ public final class Cluster: Sendable {
                 self?.receiveHashReport(bytes, from: node, isConfirmed: isConfirmed)
             }
         }
+        bus.subscribe(.claims) { [waitingClaims] _, bytes in waitingClaims.receive(bytes) }
         bus.subscribe(.members) { [weak self] node, bytes in self?.receiveMemberReport(bytes, from: node) }
         bus.subscribe(.transferLeadership) { [weak self] node, bytes in self?.receiveTransferRequest(bytes, from: node)
         }

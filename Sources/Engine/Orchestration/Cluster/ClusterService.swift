@@ -43,6 +43,7 @@ extension Cluster: ClusterService {}
 
 extension ClusterService {
     public func propose(_ body: Command.OneOf_Body, tenant: String, act: Act?) async throws(RequestError) -> Outcome {
-        try await propose(body, tenant: tenant, act: act, despiteCongestion: false)
+        if let result = await BatchPlace.current?.propose(body, act: act) { return try result.get() }
+        return try await propose(body, tenant: tenant, act: act, despiteCongestion: false)
     }
 }

@@ -14,6 +14,7 @@ public enum EphemeralTopic: UInt8, Sendable {
     case heartbeats = 9
     case workers = 10
     case keyring = 11
+    case claims = 12
 }
 
 /// Delivers ephemeral messages, of this node and of others, by topic. A message is its topic (1 byte) and its bytes.

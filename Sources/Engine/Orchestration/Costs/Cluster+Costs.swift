@@ -44,7 +44,7 @@ extension Cluster {
         while true {
             do throws(RequestError) {
                 switch try await proposeUntilApplied(.usageReported(report), tenant: tenant, booking: booking) {
-                case .done, .task, .replayed: return pendingCosts.close(booking)
+                case .done, .task, .replayed, .batch: return pendingCosts.close(booking)
                 case .rejected(.windowExceeded): break
                 case .rejected(let reason):
                     logUnbooked(report, reason: "\(reason)")

@@ -116,7 +116,7 @@ package struct BudgetReserver: Sendable {
         }
         switch await proposal.value {
         case .success(.done(count: 0)): throw .exhausted
-        case .success(.done), .success(.task), .success(.replayed): return true
+        case .success(.done), .success(.task), .success(.replayed), .success(.batch): return true
         case .success(.rejected(.stale)): return false
         case .success(.rejected(.fenced)): throw .ended
         case .success(.rejected(let rejection)): throw .rejected(rejection)

@@ -111,7 +111,7 @@ extension TaskRun {
     private func judge(_ outcome: Outcome) -> CommitResult? {
         let rejection: Rejection
         switch outcome {
-        case .done, .task, .replayed: return .committed
+        case .done, .task, .replayed, .batch: return .committed
         case .rejected(let reason): rejection = reason
         }
         switch rejection {

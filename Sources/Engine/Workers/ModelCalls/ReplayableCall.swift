@@ -167,7 +167,7 @@ package struct ReplayableCall: Sendable {
         case .rejected(.fenced): throw .modelCallClosed
         case .rejected(.tooLarge), .rejected(.tooMany): throw Self.overLimit
         case .rejected(let rejection): throw .rejected(rejection)
-        case .task, .replayed: throw .unexpectedOutcome
+        case .task, .replayed, .batch: throw .unexpectedOutcome
         }
     }
 }

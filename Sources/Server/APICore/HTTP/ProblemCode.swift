@@ -12,6 +12,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case wrongState = "wrong_state"
     case archived
     case staleLease = "stale_lease"
+    case skipped
     case dryReplay = "dry_replay"
     case diverged
     case taskBusy = "task_busy"
@@ -59,6 +60,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .expectationFailed: 417
         case .invalid, .idempotencyConflict: 422
         case .upgradeRequired: 426
+        case .skipped: 424
         case .headersTooLarge: 431
         case .insufficientQuota, .rateLimited: 429
         case .internal: 500
@@ -83,6 +85,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .wrongState: "The current state does not allow this operation"
         case .archived: "The task is finished and has left the live state"
         case .staleLease: "The lease has ended"
+        case .skipped: "The operation was not applied"
         case .dryReplay: "A dry replay can only read"
         case .diverged: "The version does not follow the stored path of the task"
         case .taskBusy: "The task is busy"
@@ -121,7 +124,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .noQuorum, .notReady, .outcomeUnknown, .readTimeout, .policyUnavailable: true
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease, .valueLost, .stateLost, .dryReplay, .diverged, .taskBusy,
+            .headersTooLarge, .staleLease, .valueLost, .stateLost, .dryReplay, .diverged, .taskBusy, .skipped,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .overloaded, .storeUnavailable, .modelNotFound, .contextLengthExceeded,
             .contentPolicyViolation, .insufficientQuota, .rateLimited, .noProviderAvailable, .providersFailed:
@@ -137,7 +140,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .storeUnavailable, .noProviderAvailable: 5
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease, .valueLost, .stateLost, .dryReplay, .diverged, .taskBusy,
+            .headersTooLarge, .staleLease, .valueLost, .stateLost, .dryReplay, .diverged, .taskBusy, .skipped,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .modelNotFound, .contextLengthExceeded, .contentPolicyViolation, .insufficientQuota,
             .rateLimited:

@@ -195,7 +195,7 @@ extension AgentRoutes {
         switch outcome {
         case .rejected(.alreadyExists): throw Problem(.wrongState, "an agent with this ID already exists")
         case .rejected(.stale): throw Problem(.wrongState, "the agent was modified concurrently; retry the request")
-        case .done, .task, .replayed, .rejected(.repeated): return outcome
+        case .done, .task, .replayed, .batch, .rejected(.repeated): return outcome
         case .rejected(let rejection): throw refusal(rejection)
         }
     }

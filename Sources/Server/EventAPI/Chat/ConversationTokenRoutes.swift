@@ -127,7 +127,7 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         switch outcome {
         case .done(let id): return id
         case .rejected(let rejection): throw refusal(rejection)
-        case .task, .replayed: throw Problem(.internal)
+        case .task, .replayed, .batch: throw Problem(.internal)
         }
     }
 

@@ -65,7 +65,7 @@ extension ProviderRoutes {
         case .rejected(.stale):
             throw Problem(.wrongState, "the circuit breaker changed concurrently; retry the request")
         case .rejected(let rejection): throw refusal(rejection)
-        case .task, .replayed: throw Problem(.internal)
+        case .task, .replayed, .batch: throw Problem(.internal)
         }
         logger.notice(
             "provider changed",

@@ -19,6 +19,8 @@ package struct EmitRoute: RouteGroup, RequestHandler {
     /// The most that a write adds to a command besides its values and its context.
     private static let writeOverheadBytes = 1_200
 
+    private static let tooManyParts = Problem(.tooLarge, "a task's stream can have \(StreamLimits.partsPerTask) parts")
+
     private struct PartID: Hashable {
         let lease: String
         let name: String
@@ -50,11 +52,12 @@ package struct EmitRoute: RouteGroup, RequestHandler {
         return [
             ("WorkEmit", Schemas.object(["writes": writes], required: ["writes"], isClosed: true)),
             ("Emitted", Schemas.record(["accepted": Schemas.list(of: Schemas.nullable(Schemas.integer))])),
-        ]
+        ] + FlushRoute.schemas
     }
 
     package var routes: [Route] {
         [
+            FlushRoute(work: work, streams: self).route,
             Route(
                 method: .post, path: "/api/v1/work/emit", access: .needs(.workQueues),
                 traits: RouteTraits(rateLimit: .exempt, log: .failures, endsWithClient: true), operation: "emit_work",
@@ -69,14 +72,18 @@ package struct EmitRoute: RouteGroup, RequestHandler {
             ) { call throws(Problem) in
                 guard call.body.count > Self.smallBodyBytes else { return try await emit(call) }
                 return try await Problem.offLoop { try await emit(call) }
-            }
+            },
         ]
     }
 
-    private func emit(_ call: Call) async throws(Problem) -> Answer {
+    /// - Parameter isInFlush: the writes are for one lease, which a later command of the same entry may end.
+    func emit(_ call: Call, isInFlush: Bool = false) async throws(Problem) -> Answer {
         let writes = try writes(of: call)
         try cluster.state.require(version: ClusterState.streamsSince, for: "a stream")
-        let groups = try await groups(of: writes, call)
+        guard !isInFlush || writes.allSatisfy({ $0.lease == writes[0].lease }) else {
+            throw .invalid("writes", "must all have the same lease in a flush")
+        }
+        let groups = try await groups(of: writes, call, skipsStale: !isInFlush)
         let commands: [StreamWrite?]
         if let prepared = try? prepare(writes, groups, in: cluster.state) {
             commands = prepared
@@ -84,16 +91,18 @@ package struct EmitRoute: RouteGroup, RequestHandler {
             // The worker's last call may have gone through a node that is ahead of this one.
             commands = try prepare(writes, groups, in: try await newest())
         }
-        try await commit(commands.compactMap(\.self), call)
+        try await commit(commands.compactMap(\.self), call, bytesPerCommand: isInFlush ? .max : Self.commandBytes)
         let state = cluster.state
         var accepted = [UInt64?](repeating: nil, count: writes.count)
-        for group in groups where group.token.job(in: state) != nil {
+        for group in groups where isInFlush || group.token.job(in: state) != nil {
             let stored = state.streamPart(
                 writes[group.places[0]].command.part, ofStep: group.token.step, of: group.task)
             for place in group.places {
                 let write = writes[place]
                 guard stored != nil || commands[place] == nil else {
-                    throw Problem(.tooLarge, "a task's stream can have \(StreamLimits.partsPerTask) parts")
+                    // A claim in the same entry has discarded the part of a released step.
+                    if isInFlush { continue }
+                    throw Self.tooManyParts
                 }
                 let count = Self.continued(stored, by: write)?.count ?? .max
                 accepted[place] = min(max(count, write.command.index), write.endIndex) - write.command.index
@@ -129,8 +138,8 @@ package struct EmitRoute: RouteGroup, RequestHandler {
         return writes
     }
 
-    /// Leaves out the writes whose lease has ended.
-    private func groups(of writes: [EmittedWrite], _ call: Call) async throws(Problem) -> [Group] {
+    /// - Parameter skipsStale: leaves out the writes whose lease has ended.
+    private func groups(of writes: [EmittedWrite], _ call: Call, skipsStale: Bool) async throws(Problem) -> [Group] {
         var groups: [PartID: Group] = [:]
         for (place, write) in writes.enumerated() {
             let id = PartID(lease: write.lease, name: write.command.part)
@@ -146,7 +155,7 @@ package struct EmitRoute: RouteGroup, RequestHandler {
                 let step = try await work.lease(write.lease, call)
                 groups[id] = Group(token: step.token, task: step.key, places: [place])
             } catch {
-                guard error.code == .staleLease else { throw error }
+                guard skipsStale, error.code == .staleLease else { throw error }
             }
         }
         return Array(groups.values)
@@ -199,16 +208,18 @@ package struct EmitRoute: RouteGroup, RequestHandler {
         return commands
     }
 
-    private func commit(_ writes: [StreamWrite], _ call: Call) async throws(Problem) {
+    private func commit(_ writes: [StreamWrite], _ call: Call, bytesPerCommand: Int) async throws(Problem) {
         var rest = writes[...]
         while !rest.isEmpty {
             var command = StreamsWritten()
             var bytes = 0
-            while bytes < Self.commandBytes, let write = rest.popFirst() {
+            while bytes < bytesPerCommand, let write = rest.popFirst() {
                 command.writes.append(write)
                 bytes += write.values.count + write.context.count + Self.writeOverheadBytes
             }
             let outcome = try await work.propose(.streamsWritten(command), call)
+            if case .rejected(.fenced) = outcome { throw Problem(.staleLease) }
+            if case .rejected(.tooMany) = outcome { throw Self.tooManyParts }
             if case .rejected(let rejection) = outcome { throw Problem(rejection) }
             if case .done(let count) = outcome { items.increment(by: Int(count)) }
         }

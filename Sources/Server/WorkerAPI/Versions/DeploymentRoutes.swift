@@ -149,7 +149,7 @@ package struct DeploymentRoutes: RouteGroup, RequestHandler {
         var answer = Answer.json(versions(of: command.queue, call, in: state).write)
         answer.headers[.amasIndex] = state.revision.position
         switch outcome {
-        case .done, .task, .replayed: return answer
+        case .done, .task, .replayed, .batch: return answer
         case .rejected(.repeated): return repeated(answer)
         case .rejected(.unknownAgent): throw Self.unknownQueue
         case .rejected(.stale): throw Problem(.wrongState, "another request has changed the deployment; read it again")

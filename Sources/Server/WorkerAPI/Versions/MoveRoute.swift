@@ -217,7 +217,7 @@ package struct MoveRoute: RouteGroup, RequestHandler {
             throw Problem(write: error)
         }
         switch outcome {
-        case .task, .done, .replayed: moves.with(request.isForced ? "forced" : "moved").increment()
+        case .task, .done, .replayed, .batch: moves.with(request.isForced ? "forced" : "moved").increment()
         case .rejected(.stale): throw Problem(.taskBusy, "the task has changed since the move began; try again")
         case .rejected(.wrongState(let status)), .rejected(.evicted(let status, _)): throw Self.finished(status)
         case .rejected(let rejection): throw refusal(rejection)

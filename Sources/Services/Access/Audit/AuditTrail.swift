@@ -96,7 +96,7 @@ public final class AuditTrail: Sendable {
             return false
         }
         switch outcome {
-        case .done, .task, .replayed: return true
+        case .done, .task, .replayed, .batch: return true
         case .rejected(.overloaded), .rejected(.noCluster): return false
         case .rejected(let reason):
             // It would be the same the next time, and hold up all others.

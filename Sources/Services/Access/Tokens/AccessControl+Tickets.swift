@@ -52,7 +52,7 @@ extension AccessControl {
         switch try await propose(.credentialPut(spent)) {
         case .rejected(.alreadyExists): throw .refused(.invalid)
         case .rejected(let rejection): throw .rejected(rejection)
-        case .done, .task, .replayed: break
+        case .done, .task, .replayed, .batch: break
         }
     }
 

@@ -20,12 +20,29 @@ struct LeaseFencing {
         guard entry.kind == .command, !applied.isDuplicate,
             let command = try? Command(decoding: Envelope(decoding: entry.data))
         else { return nil }
-        func require(_ holds: Bool, _ text: String) throws(Violation) {
-            if !holds { throw Violation("LeaseFencing", "\(text) at \(applied.index)") }
-        }
         let endings: [EventKind] = [.taskCompleted, .taskFailed, .taskCancelled]
-        finished.formUnion(applied.events.filter { endings.contains($0.kind) }.map(\.record.taskID))
-        switch (command.body, applied.outcome) {
+        let ended = applied.events.filter { endings.contains($0.kind) }.map(\.record.taskID)
+        defer { finished.formUnion(ended) }
+        guard case .batch(let outcomes) = applied.outcome else {
+            return try check(command, applied.outcome, at: applied.index)
+        }
+        var mark: Marks.Mark?
+        for (batched, outcome) in zip(command.commandsBatched.commands, outcomes) {
+            mark = try check(batched.command, outcome, at: applied.index) ?? mark
+            if case .jobReported = batched.body, case .task(let key, _) = outcome, ended.contains(key.id) {
+                finished.insert(key.id)
+            }
+        }
+        return mark
+    }
+
+    private mutating func check(_ command: Command, _ outcome: Outcome, at index: LogIndex) throws(Violation)
+        -> Marks.Mark?
+    {
+        func require(_ holds: Bool, _ text: String) throws(Violation) {
+            if !holds { throw Violation("LeaseFencing", "\(text) at \(index)") }
+        }
+        switch (command.body, outcome) {
         case (.jobsClaimed(let claim), .done(1)): live.formUnion(claim.leaseSha256)
         case (.leasesExpired(let expiry), .done(1)):
             live.subtract(expiry.leaseSha256)

@@ -14,7 +14,7 @@ struct SessionOnce {
         guard let session = applied.session, !applied.isDuplicate else { return }
         switch applied.outcome {
         case .rejected(.sessionEnded), .rejected(.outcomeForgotten), .rejected(.windowExceeded): return
-        case .done, .task, .replayed, .rejected: break
+        case .done, .task, .replayed, .batch, .rejected: break
         }
         guard executed.insert(Command(session: session, sequence: applied.sequence)).inserted else {
             throw Violation(

@@ -18,6 +18,11 @@ extension Process {
         if machine.jobCounts(tenant: "default", queue: Workload.queue).waiting > 0 {
             commands.append(.jobsClaimed(claim))
         }
+        let batched = commands.enumerated().compactMap { BatchedCommand($1, chain: UInt32($0)) }
+        if machine.supportsBatches, batched.count == commands.count, batched.count > 1, proposals.next.isMultiple(of: 2)
+        {
+            commands = [.commandsBatched(.with { $0.commands = batched })]
+        }
         for command in commands where isAlive { propose(command, for: nil) }
         guard isAlive, raft.standing.role == .leader, let lease = seenLeases.first,
             world.random.workload.chance(perMille: 200)

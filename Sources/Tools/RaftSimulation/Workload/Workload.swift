@@ -200,7 +200,7 @@ final class Workload {
             case .rejected(.sessionEnded), .rejected(.outcomeForgotten), .rejected(.windowExceeded):
                 // This submission did nothing; an earlier one may have.
                 close(id, .unknown)
-            case .done, .replayed, .rejected:
+            case .done, .replayed, .batch, .rejected:
                 world.fail(Violation("Workload", "operation \(id), \(operations[id].kind), gave \(outcome)"))
             }
         }

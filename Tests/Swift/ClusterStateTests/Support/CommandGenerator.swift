@@ -52,7 +52,7 @@ struct CommandGenerator {
             return encode(deletionCommand(state), inSession: true, state)
         }
         if state.machineVersion >= ClusterState.workersSince, random.chance(8) {
-            return encode(workerCommand(state), inSession: true, state)
+            return encode(flushCommand(state), inSession: true, state)
         }
         if usesConversations, state.supportsConversations, random.chance(50) {
             return encode(conversationCommand(state), inSession: true, state)
@@ -80,7 +80,7 @@ struct CommandGenerator {
         let tenant = random.chance(85) ? tenants[0] : tenants[1]
         guard
             let envelope = try? Envelope(
-                command: Command(body), session: session, sequence: sequence, floor: floor, tenant: tenant)
+                command: withHandOff(body, state), session: session, sequence: sequence, floor: floor, tenant: tenant)
         else { return garbage() }
         let bytes = envelope.encoded()
         sent.append(bytes)
@@ -263,7 +263,9 @@ struct CommandGenerator {
                 submission.spec.steps[ordinal].requiresApproval = true
             }
         }
-        if state.machineVersion >= ClusterState.workersSince, random.chance(20) { addWorkerFields(to: &submission.spec) }
+        if state.machineVersion >= ClusterState.workersSince, random.chance(20) {
+            addWorkerFields(to: &submission.spec)
+        }
         if random.chance(35) {
             var others: [String] = []
             for _ in 0...random.below(3) {

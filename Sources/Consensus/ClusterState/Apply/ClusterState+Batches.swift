@@ -1,0 +1,56 @@
+import SwiftProtobuf
+
+/// Applies the commands of a worker's flush in one entry (`design/flushes.md`).
+extension ClusterState {
+    public static let batchesSince: UInt32 = 13
+    /// A claim may follow them.
+    public static let commandsPerBatch: Int = 128
+
+    public var supportsBatches: Bool { machineVersion >= Self.batchesSince }
+
+    mutating func apply(_ batch: CommandsBatched) -> Outcome {
+        guard batch.commands.count <= Self.commandsPerBatch + 1, !batch.commands.dropLast().contains(where: \.isClaim)
+        else { return .rejected(.invalid(field: "commands")) }
+        var brokenChains: Set<UInt32> = []
+        var outcomes: [Outcome] = []
+        for batched in batch.commands {
+            let outcome = brokenChains.contains(batched.chain) ? Outcome.skipped : perform(inBatch: batched)
+            if outcome.breaksChain { brokenChains.insert(batched.chain) }
+            outcomes.append(outcome)
+        }
+        return .batch(outcomes)
+    }
+
+    private mutating func perform(inBatch batched: BatchedCommand) -> Outcome {
+        if batched.isClaim { offerReadySteps() }
+        let outcome = perform(batched.command)
+        guard case .streamsWritten(let command) = batched.body, case .done = outcome else { return outcome }
+        // A write is ignored rather than rejected, but a checkpoint must not be stored without the items before it.
+        for write in command.writes {
+            guard let place = leasedJob(of: write.holder) else { return .rejected(.fenced(current: Epoch(0))) }
+            guard streamPart(write.part, ofStep: place.step, of: place.task) != nil else {
+                return .rejected(.tooMany(limit: UInt64(StreamLimits.partsPerTask)))
+            }
+        }
+        return outcome
+    }
+
+    /// Creates the jobs that would otherwise appear only at the end of the entry.
+    mutating func offerReadySteps() {
+        continueConversations()
+        sendToWorkers()
+    }
+}
+
+extension Outcome {
+    /// The outcome of a command in a batch that follows a rejected one of its chain.
+    public static let skipped: Outcome = .rejected(.stale)
+
+    /// An ended lease fences each later command by itself, so a repeated completion is still recognised.
+    public var breaksChain: Bool {
+        switch self {
+        case .done, .task, .replayed, .batch, .rejected(.fenced): false
+        case .rejected: true
+        }
+    }
+}
