@@ -32,7 +32,8 @@ struct Amas: AsyncParsableCommand {
                 subcommands: [
                     TaskCommand.self, ChatCommand.self, ConversationsCommand.self, AgentsCommand.self,
                     WorkersCommand.self, QueuesCommand.self,
-                    DeadLettersCommand.self, UploadsCommand.self, SecretsCommand.self, KeyringCommand.self,
+                    DeadLettersCommand.self, UploadsCommand.self, QuotasCommand.self, SecretsCommand.self,
+                    KeyringCommand.self,
                     MCPCommand.self,
                 ]),
             CommandGroup(

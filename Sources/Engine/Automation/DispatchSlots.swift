@@ -1,4 +1,6 @@
-/// Decides which due documents of one queue start.
+import AgentRuntime
+
+/// Decides which due documents of one queue start. Their owners take turns.
 ///
 /// Documents whose last attempt has failed take turns in slots of their own, so they hold up no other.
 struct DispatchSlots {
@@ -24,7 +26,10 @@ struct DispatchSlots {
     /// A document with fewer failures than this is retried before the others.
     private static let persistentFailures = 3
 
-    private var running: [String: Instant] = [:]
+    private var running: [String: (since: Instant, owner: String)] = [:]
+    private var queue: FairQueue<String> = FairQueue()
+    /// The owners of the documents that wait for a slot, because finding one can take a decoding.
+    private var owners: [String: String] = [:]
     private var retrying: Set<String> = []
     private var waiting: Set<String> = []
     private var failures: [String: Failures] = [:]
@@ -36,13 +41,18 @@ struct DispatchSlots {
 
     /// Returns the documents to start now, and gives each a slot.
     /// - Parameter due: the IDs of all due documents, the earliest first.
-    mutating func start(among due: [String], _ policy: Policy, at now: Instant) -> Set<String> {
+    /// - Parameter owner: the owner of the document at a position in `due`.
+    mutating func start(
+        among due: [String], _ policy: Policy, at now: Instant, owner: (Int) -> String = { _ in "" }
+    ) -> Set<String> {
         var started: Set<String> = []
-        var occupied = running.values.count { !policy.passesSlowWork || now - $0 < Self.slowAfter }
-        for id in due {
-            guard nextStart <= now, occupied < policy.concurrency, running.count < Self.maximumRunning else { break }
-            guard failures[id] == nil, !isBusy(id) else { continue }
-            running[id] = now
+        var occupied = running.values.count { !policy.passesSlowWork || now - $0.since < Self.slowAfter }
+        while nextStart <= now, occupied < policy.concurrency, running.count < Self.maximumRunning {
+            if started.isEmpty { enqueue(due, perOwner: policy.concurrency + 1, owner) }
+            guard let (user, id) = queue.first() else { break }
+            queue.start(user)
+            owners[id] = nil
+            running[id] = (now, user)
             occupied += 1
             started.insert(id)
             pace(policy, at: now)
@@ -72,14 +82,36 @@ struct DispatchSlots {
             // A failed retry keeps its slot while it waits, which bounds the rate of retries.
             failures[id] = Failures(count: min((failures[id]?.count ?? 0) + 1, Self.persistentFailures), last: now)
         }
-        running[id] = nil
+        vacate(id)
         waiting.insert(id)
     }
 
     mutating func release(_ id: String) {
-        running[id] = nil
+        vacate(id)
         retrying.remove(id)
         waiting.remove(id)
+    }
+
+    /// Queues the earliest documents of each owner that can start.
+    private mutating func enqueue(_ due: [String], perOwner limit: Int, _ findOwner: (Int) -> String) {
+        // Documents that left their queue without a start would otherwise stay for ever.
+        if owners.count > 2 * due.count { owners = [:] }
+        var counts: [String: Int] = [:]
+        var candidates: [(owner: String, element: String)] = []
+        for (position, id) in due.enumerated() {
+            let known: String? = owners[id]
+            guard known != nil || failures[id] == nil && !isBusy(id) else { continue }
+            let owner: String = known ?? findOwner(position)
+            if known == nil { owners[id] = owner }
+            guard counts[owner, default: 0] < limit else { continue }
+            counts[owner, default: 0] += 1
+            candidates.append((owner, id))
+        }
+        queue.replaceAll(with: candidates)
+    }
+
+    private mutating func vacate(_ id: String) {
+        if let slot = running.removeValue(forKey: id) { queue.finish(slot.owner) }
     }
 
     private func isBusy(_ id: String) -> Bool { running[id] != nil || retrying.contains(id) || waiting.contains(id) }

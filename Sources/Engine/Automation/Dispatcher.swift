@@ -27,6 +27,8 @@ public struct Dispatcher: Sendable {
 
     private enum Signal: Sendable {
         case tick
+        /// Starts what is due in the queues that the signals before it have marked.
+        case scan
         case attempted(queue: String, id: String, Progress)
         case ended(queue: String, id: String)
     }
@@ -67,18 +69,25 @@ public struct Dispatcher: Sendable {
             group.addTask { await duty.run(on: cluster, logger: automation.logger) }
             group.addTask { await automation.scheduleRewinding.run(on: cluster, logger: automation.logger) }
             var queues: [String: DispatchSlots] = [:]
+            // A scan reads every due document, so all signals that arrive during one share the next.
+            var marked: Set<String> = []
             for await next in signals {
-                var names: [String] = []
+                var names: Set<String> = []
+                let isScanRequested: Bool = !marked.isEmpty
                 switch next {
                 case .tick:
-                    if cluster.leads { names = automation.log.state.queues(tenant) }
+                    marked.formUnion(automation.log.state.queues(tenant))
                     queues = queues.filter { !$1.isIdle(at: .now) }
                 case .attempted(let name, let id, let progress):
                     queues[name]?.record(progress, of: id, at: .now)
                 case .ended(let name, let id):
                     queues[name]?.release(id)
-                    if cluster.leads { names = [name] }
+                    marked.insert(name)
+                case .scan:
+                    if cluster.leads { names = marked }
+                    marked = []
                 }
+                if !isScanRequested, !marked.isEmpty { signal.yield(.scan) }
                 for name in names {
                     for (document, plan) in due(in: name, &queues[name, default: DispatchSlots(at: .now)]) {
                         group.addTask { [work = plan.work] in
@@ -118,8 +127,15 @@ public struct Dispatcher: Sendable {
             due = due.filter { $0.record.tags.isEmpty || seen.insert($0.record.tags).inserted }
         }
         guard !due.isEmpty, let plan = plan(for: name, in: state), plan.notBefore <= now else { return [] }
-        let started = slots.start(among: due.map(\.id), plan.policy, at: .now)
+        let started = slots.start(among: due.map(\.id), plan.policy, at: .now) { owner(of: due[$0], in: name, state) }
         return started.isEmpty ? [] : due.filter { started.contains($0.id) }.map { ($0, plan) }
+    }
+
+    /// Empty in the queues of one integration or receiver, which keep their order.
+    private func owner(of document: StoredDocument, in queue: String, _ state: ClusterState) -> String {
+        if queue == Schedule.queue { return document.record.tags.first ?? "" }
+        guard queue == DocumentName.start else { return document.taskEvent?.createdBy ?? "" }
+        return TaskKey(tenant: tenant, id: document.id).flatMap { state.task($0) }?.spec.createdBy ?? ""
     }
 
     /// Nil if the queue is paused or disabled, or holds no work.

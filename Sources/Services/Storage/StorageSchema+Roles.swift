@@ -28,6 +28,7 @@ extension StorageSchema {
                 ('graph_projection', 'SELECT INSERT UPDATE'),
                 ('task_journal', 'SELECT INSERT UPDATE DELETE'), ('task_resumes', 'SELECT INSERT DELETE'),
                 ('task_streams', 'SELECT INSERT DELETE'),
+                ('task_log_usage', 'SELECT INSERT UPDATE DELETE'), ('user_log_usage', 'SELECT INSERT UPDATE'),
                 ('conversation_archive', 'SELECT INSERT UPDATE'), ('conversations', 'SELECT INSERT UPDATE'),
                 ('conversation_rows', 'SELECT INSERT UPDATE DELETE'), ('conversation_erasures', 'SELECT INSERT DELETE'),
                 ('task_erasures', 'SELECT INSERT UPDATE DELETE'),

@@ -37,7 +37,7 @@ def start():
 
 @pytest.fixture(scope="session")
 def cluster(start):
-    with start() as running:
+    with start(AMAS_QUOTAS_LOG_MEGABYTES="1") as running:
         running.api("PATCH", "/cluster/settings", {"task_visibility": "team"})
         catch_up(running)
         yield running

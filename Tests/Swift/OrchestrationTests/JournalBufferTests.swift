@@ -19,7 +19,7 @@ struct JournalBufferTests {
         var buffer = JournalBuffer(limitBytes: 10_000)
         var dropped = 0
         for number in 1...500 {
-            dropped += buffer.add(line(number), to: task)
+            dropped += buffer.add(line(number), to: task, owner: "ann")
             #expect(buffer.bytes <= 10_000)
         }
         let entries = buffer.entries(of: task)
@@ -27,13 +27,23 @@ struct JournalBufferTests {
         #expect(counted == dropped && dropped + entries.count { $0.kind == .log } == 500 && entries.contains(line(500)))
     }
 
+    @Test("a full buffer drops only the entries of the user who has most")
+    func shares() throws {
+        let quiet = try #require(TaskKey(tenant: "default", id: "quiet"))
+        let noisy = try #require(TaskKey(tenant: "default", id: "noisy"))
+        var buffer = JournalBuffer(limitBytes: 10_000)
+        _ = buffer.add(line(0), to: quiet, owner: "bob")
+        let dropped: [Int] = (1...500).map { buffer.add(line($0), to: noisy, owner: "ann") }
+        #expect(dropped.reduce(0, +) > 400 && buffer.entries(of: quiet) == [line(0)])
+    }
+
     @Test("removing what was written leaves what was recorded meanwhile")
     func writing() throws {
         let task = try #require(TaskKey(tenant: "default", id: "a"))
         var buffer = JournalBuffer(limitBytes: 10_000)
-        _ = buffer.add(line(1), to: task)
+        _ = buffer.add(line(1), to: task, owner: "ann")
         let written = buffer.oldest(bytes: 1_000)
-        _ = buffer.add(line(2), to: task)
+        _ = buffer.add(line(2), to: task, owner: "ann")
         buffer.remove(written)
         #expect(buffer.entries(of: task) == [line(2)] && buffer.bytes == line(2).bytes)
     }

@@ -11,7 +11,7 @@ extension ClusterState {
         guard command.observedRevision == known?.revision ?? 0 else {
             return .rejected(known == nil ? .unknownAgent : command.observedRevision == 0 ? .alreadyExists : .stale)
         }
-        if known == nil, tables.agents.count >= limits.agents {
+        if known == nil, !hasRoom(in: agentTable, for: command.requestedBy) {
             return .rejected(.tooManyAgents(limit: UInt64(limits.agents)))
         }
         if let old = known?.spec,

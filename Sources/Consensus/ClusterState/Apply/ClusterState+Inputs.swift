@@ -20,7 +20,7 @@ extension ClusterState {
         if let field = problem(with: command) { return .invalid(field: field) }
         let known = tables.secrets[BytesKey([entry.tenant.utf8, command.name.utf8])]
         guard command.observedRevision == known?.revision ?? 0 else { return .stale }
-        let fits = !command.hasRecord || known != nil || tables.secrets.count < limits.secrets
+        let fits = !command.hasRecord || known != nil || hasRoom(in: secretTable, for: command.record.owner)
         return fits ? nil : .tooMany(limit: UInt64(limits.secrets))
     }
 

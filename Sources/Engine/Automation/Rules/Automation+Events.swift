@@ -32,7 +32,9 @@ final class RuleThrottle: Sendable {
 extension Automation {
     /// How many rules in a row may submit a task for the event of another rule's task.
     private static let maximumDepth: UInt32 = 5
-    private static let firingsPerEvent: Int = 1_000
+    private static let firingsPerEvent: SharedLimit = SharedLimit(1_000)
+    /// Firings from the reserve stop at this size of the event, so that its document can still be stored.
+    private static let reserveEventBytes: Int = Limits.version1.documentBytes - (64 << 10)
 
     /// Sends an event's callback and fires its rules. Each effect is committed together with the note that it has
     /// happened, so it happens once whichever node continues.
@@ -69,7 +71,8 @@ extension Automation {
         if !rules.isEmpty, let trigger = try await triggerIfReadable(document, intake) {
             for rule in rules
             where rule.reaches(trigger.context, as: try? owners.principal(of: rule.owner), in: log.state) {
-                for item in trigger.items(for: rule) where entry.firings.count < Self.firingsPerEvent {
+                for item in trigger.items(for: rule) {
+                    guard Self.mayFire(rule, among: rules, after: entry.firings, of: document) else { break }
                     let earlier = entry.firings.last { $0.ruleID == rule.id && $0.item == item.key }
                     let isRedelivery = earlier?.outcome == .unread
                     guard isRedelivery || earlier == nil && entry.isProcessed != true,
@@ -109,6 +112,15 @@ extension Automation {
         if let failure { throw failure }
         if let postponed { _ = try await save(due: postponed) } else { try await finish(document, entry) }
         return .now
+    }
+
+    private static func mayFire(_ rule: Rule, among rules: [Rule], after firings: [Firing], of event: StoredDocument)
+        -> Bool
+    {
+        guard firings.count >= firingsPerEvent.limit else { return true }
+        let own: Set<String> = Set(rules.filter { $0.holder == rule.holder }.map(\.id))
+        return event.record.body.count + event.record.taskEvent.count < reserveEventBytes
+            && firingsPerEvent.admits(total: firings.count, own: firings.count { own.contains($0.ruleID) })
     }
 
     private func finish(_ document: StoredDocument, _ entry: EventEntry) async throws(AutomationError) {

@@ -47,7 +47,7 @@ extension Automation {
             guard let first = try schedule.timing().next(after: now) else { throw .invalid("cron", "never fires") }
             if old != nil, body.keepsOwner { try schedule.owner.adoptTeam(of: definition, in: state) }
             if old == nil || !body.keepsOwner {
-                let own = state.documents(.schedule).lazy.filter { $0.record.tags == [caller.principal.name] }
+                let own = Schedule.registry.documents(of: caller.principal.name, in: state)
                 guard !state.exceedsShare(with: own) else {
                     throw .conflict(
                         "the storage for schedules is filling up, and yours exceed your share; delete some first")

@@ -7,6 +7,8 @@ package protocol Named: Codable, Sendable {
     var id: String { get }
     /// The fields that the user gave, as a JSON object.
     var definition: JSONValue { get }
+    /// The user against whose share it counts.
+    var holder: String { get }
 }
 
 extension Named {
@@ -48,9 +50,7 @@ struct Registry<Value: Named>: Sendable {
     func save(
         _ value: Value, as record: DocumentRecord, replacing old: Stored<Value>?, in state: ClusterState
     ) throws(AutomationError) -> Transaction {
-        guard old != nil || state.documents(collection).count(where: { _ in true }) < limit else {
-            throw .conflict("there are \(limit) \(collection.rawValue)s; delete some first")
-        }
+        if old == nil { try requireRoom(for: value.holder, in: state) }
         var transaction = Transaction()
         transaction.put(record, in: collection, value.id, if: .as(old?.document))
         guard old?.value.name != value.name else { return transaction }

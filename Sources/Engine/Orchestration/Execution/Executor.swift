@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterState
 public import Logging
 import Raft
@@ -139,12 +140,13 @@ public final class Executor: Sendable {
             let previous = state.running[key]
             // A run that has just ended is not to be begun again: the state shows its end before it leaves `running`.
             guard !state.isStopping, previous.map({ $0.epoch < epoch }) ?? true,
-                cluster.state.task(key)?.assignment?.epoch == epoch
+                let assigned = cluster.state.task(key), assigned.assignment?.epoch == epoch
             else { return nil }
+            let owner: String = assigned.spec.createdBy
             state.running[key] = Running(
                 epoch: epoch,
                 task: Task { [weak self] in
-                    await run.run()
+                    await WorkOwner.$current.withValue(owner) { await run.run() }
                     self?.ended(key, epoch)
                 })
             counters.started.increment()

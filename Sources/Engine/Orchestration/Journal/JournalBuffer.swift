@@ -9,7 +9,10 @@ struct JournalBuffer: WriteBuffer {
         /// Rises in the order of recording.
         let number: UInt64
         let task: TaskKey
+        let owner: String
         let entry: JournalEntry
+        /// The log lines that it stands for. It counts against the owner's quota if there are any.
+        var logLines: Int = 0
         /// For a gap: the entries that it stands for.
         var dropped = 0
     }
@@ -31,9 +34,10 @@ struct JournalBuffer: WriteBuffer {
     func entries(of task: TaskKey) -> [JournalEntry] { tasks[task]?.map(\.entry) ?? [] }
 
     /// - Returns: how many entries were dropped to stay within the limit.
-    mutating func add(_ entry: JournalEntry, to task: TaskKey) -> Int {
+    mutating func add(_ entry: JournalEntry, to task: TaskKey, owner: String, logLines: Int = 0) -> Int {
         lastNumber += 1
-        tasks[task, default: []].append(Item(number: lastNumber, task: task, entry: entry))
+        tasks[task, default: []].append(
+            Item(number: lastNumber, task: task, owner: owner, entry: entry, logLines: logLines))
         bytes += entry.bytes
         return bytes > limitBytes ? dropOldest(bytes: limitBytes / 4) : 0
     }
@@ -47,20 +51,35 @@ struct JournalBuffer: WriteBuffer {
         }
     }
 
-    /// - Parameter items: what `oldest` has returned.
+    /// The oldest items of the owners who have most, up to the one that takes them past a size.
+    private func excess(bytes limit: Int) -> [Item] {
+        var held: [String: Int] = [:]
+        var ranked: [(item: Item, bytesSince: Int)] = []
+        for item in tasks.values.joined().sorted(by: { $0.number > $1.number }) {
+            held[item.owner, default: 0] += item.entry.bytes
+            ranked.append((item, held[item.owner, default: 0]))
+        }
+        var taken: Int = 0
+        return ranked.sorted { $0.bytesSince > $1.bytesSince }.map(\.item).prefix { item in
+            defer { taken += item.entry.bytes }
+            return taken < limit
+        }
+    }
+
     mutating func remove(_ items: [Item]) {
-        guard let last = items.last?.number else { return }
+        let numbers: Set<UInt64> = Set(items.map(\.number))
         for task in Set(items.map(\.task)) {
-            let count = tasks[task]?.prefix { $0.number <= last }.count ?? 0
-            bytes -= tasks[task]?.prefix(count).reduce(0) { $0 + $1.entry.bytes } ?? 0
-            tasks[task]?.removeFirst(count)
-            if tasks[task]?.isEmpty == true { tasks[task] = nil }
+            var kept: [Item] = []
+            for item in tasks[task] ?? [] {
+                if numbers.contains(item.number) { bytes -= item.entry.bytes } else { kept.append(item) }
+            }
+            tasks[task] = kept.isEmpty ? nil : kept
         }
     }
 
     /// Leaves one gap for each task that loses entries. Gaps give way too once they fill half of the buffer.
     private mutating func dropOldest(bytes amount: Int) -> Int {
-        let items = oldest(bytes: amount)
+        let items = excess(bytes: amount)
         let gapBytes = tasks.values.joined().reduce(0) { $0 + ($1.dropped > 0 ? $1.entry.bytes : 0) }
         remove(items)
         for (task, lost) in Dictionary(grouping: items, by: \.task) {
@@ -71,7 +90,8 @@ struct JournalBuffer: WriteBuffer {
             let gap = JournalEntry.gap(
                 at: position, count: count, reason: "a node's buffer was full without PostgreSQL")
             lastNumber += 1
-            tasks[task, default: []].append(Item(number: lastNumber, task: task, entry: gap, dropped: count))
+            tasks[task, default: []].append(
+                Item(number: lastNumber, task: task, owner: first.owner, entry: gap, dropped: count))
             bytes += gap.bytes
         }
         return items.count { $0.dropped == 0 }

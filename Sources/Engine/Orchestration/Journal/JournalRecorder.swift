@@ -19,6 +19,8 @@ public final class JournalRecorder: Sendable {
     /// The IDs of messages that are recorded, by a hash of the task and the unredacted message.
     private let messages = Mutex<[Int: String]>([:])
     private let recorded: Counter
+    private let logQuota: Mutex<LogQuota>
+    private let overQuota: Counter
 
     public init(
         policy: JournalPolicy, store: JournalStore?, state: @escaping @Sendable () -> ClusterState,
@@ -28,6 +30,10 @@ public final class JournalRecorder: Sendable {
         self.store = store
         self.clock = clock
         clusterState = state
+        logQuota = Mutex(LogQuota(limitBytes: policy.logQuotaBytes))
+        overQuota = registry.counter(
+            "amas_journal_over_quota_total",
+            help: "Log lines that this node dropped because their user's quota was used up.")
         recorded = registry.counter(
             "amas_journal_entries_total", help: "Model calls, tool calls and log lines that this node has recorded.")
         let dropped = registry.counter(
@@ -41,25 +47,29 @@ public final class JournalRecorder: Sendable {
 
     /// Nil until the state machine version has a journal.
     public func journal(ofStep step: UInt32, attempt: UInt32, of task: TaskKey) -> StepJournal? {
-        clusterState().keepsJournal ? StepJournal(recorder: self, task: task, step: step, attempt: attempt) : nil
+        let state: ClusterState = clusterState()
+        guard state.keepsJournal else { return nil }
+        let owner: String = state.task(task)?.spec.createdBy ?? ""
+        return StepJournal(recorder: self, task: task, owner: owner, step: step, attempt: attempt)
     }
 
     /// Does not block.
-    func record(_ entry: JournalEntry, of task: TaskKey) {
-        let lost = writer.add { $0.add(entry, to: task) }
+    func record(_ entry: JournalEntry, of task: TaskKey, owner: String, logLines: Int = 0) {
+        let lost = writer.add { $0.add(entry, to: task, owner: owner, logLines: logLines) }
         if lost > 0 { messages.withLock { $0 = [:] } }
         if JournalEntry.Kind.listed.contains(entry.kind) { recorded.increment() }
     }
 
     /// Records a message unless this node has done so before, and returns its ID.
-    func record(message: some Hashable, of task: TaskKey, entry makeEntry: () -> JournalEntry) -> String {
+    func record(message: some Hashable, of task: TaskKey, owner: String, entry makeEntry: () -> JournalEntry) -> String
+    {
         var hasher = Hasher()
         hasher.combine(task)
         hasher.combine(message)
         let hash = hasher.finalize()
         if let id = messages.withLock({ $0[hash] }) { return id }
         let entry = makeEntry()
-        record(entry, of: task)
+        record(entry, of: task, owner: owner)
         messages.withLock { messages in
             if messages.count >= Self.rememberedMessages { messages = [:] }
             messages[hash] = entry.position.id
@@ -73,8 +83,16 @@ public final class JournalRecorder: Sendable {
     /// Writes until it is cancelled, and then once more.
     public func run() async {
         guard let store else { return }
-        await writer.run { [clusterState] items throws(StorageError) in
-            try await store.write(items.map { ($0.task, $0.entry) }, in: clusterState())
-        }
+        await writer.run { items throws(StorageError) in try await self.write(items, to: store) }
+    }
+
+    private func write(_ items: [JournalBuffer.Item], to store: JournalStore) async throws(StorageError) {
+        let used: [StorageAccount: Int] = try await store.logBytes(of: LogQuota.accounts(of: items), in: clusterState())
+        // A failed batch is divided again, so its gaps are remembered only after the write.
+        var quota: LogQuota = logQuota.withLock { $0 }
+        let batch: LogQuota.Batch = quota.divide(items, used: used)
+        try await store.write(batch.entries, lines: batch.lines, in: clusterState())
+        logQuota.withLock { $0 = quota }
+        overQuota.increment(by: batch.droppedLines)
     }
 }

@@ -16,6 +16,8 @@ public struct StepJournal: Sendable {
 
     let recorder: JournalRecorder
     let task: TaskKey
+    /// The task's creator.
+    let owner: String
     let step: UInt32
     let attempt: UInt32
 
@@ -48,7 +50,7 @@ public struct StepJournal: Sendable {
                 json.field("response", object: { write(response, to: &$0) })
             }
         }
-        recorder.record(entry, of: task)
+        recorder.record(entry, of: task, owner: owner)
     }
 
     func record(_ call: FinishedToolCall) {
@@ -65,7 +67,7 @@ public struct StepJournal: Sendable {
             json.field("result", policy.redacted(call.result, cutTo: Self.textBytes))
             if let error = call.error { json.field("error", policy.redacted(error, cutTo: Self.errorBytes)) }
         }
-        recorder.record(entry, of: task)
+        recorder.record(entry, of: task, owner: owner)
     }
 
     /// A line of a worker's log.
@@ -87,7 +89,9 @@ public struct StepJournal: Sendable {
         let id = "\(step).\(attempt).\(Hexadecimal.text(line.number))"
         if line.dropped > 0 {
             let position = JournalEntry.Position(line.time, id: "gap.\(id)")
-            recorder.record(.gap(at: position, count: line.dropped, reason: "the worker discarded log lines"), of: task)
+            recorder.record(
+                .gap(at: position, count: line.dropped, reason: "the worker discarded log lines"), of: task,
+                owner: owner, logLines: line.dropped)
         }
         var entry = JournalEntry(
             .log, at: JournalEntry.Position(line.time, id: "log.\(id)"), until: line.time, step: step,
@@ -97,20 +101,20 @@ public struct StepJournal: Sendable {
             json.field("checkpoint", line.checkpoint)
         }
         entry.setContent { $0.field("message", policy.redacted(line.message, cutTo: Self.logMessageBytes)) }
-        recorder.record(entry, of: task)
+        recorder.record(entry, of: task, owner: owner, logLines: 1)
     }
 
     package func record(traceback: String, ofAttemptClaimedAt wall: UInt64) {
         let position = StateJournal.position(ofAttempt: attempt, step: step, claimedWall: wall).supplement
         let text = policy.redacted(traceback, cutTo: Self.textBytes)
-        recorder.record(JournalEntry(.supplement, at: position) { $0.field("traceback", text) }, of: task)
+        recorder.record(JournalEntry(.supplement, at: position) { $0.field("traceback", text) }, of: task, owner: owner)
     }
 
     /// Shows the value of a checkpoint that went to the file store.
     package func record(value: [UInt8], ofCheckpointAt position: JournalEntry.Position) {
         var entry = JournalEntry(.supplement, at: position.supplement) { _ in }
         entry.content = policy.content(ofValue: value)
-        recorder.record(entry, of: task)
+        recorder.record(entry, of: task, owner: owner)
     }
 
     private func finished(
@@ -127,7 +131,7 @@ public struct StepJournal: Sendable {
 
     /// A conversation repeats its messages in every call, so each is stored once, under the digest of what is stored.
     private func id(of message: ChatMessage) -> String {
-        recorder.record(message: message, of: task) {
+        recorder.record(message: message, of: task, owner: owner) {
             let content = JSONWriter.document { json in json.object { write(message, to: &$0) } }
             var digest = StreamDigest()
             digest.update(content)

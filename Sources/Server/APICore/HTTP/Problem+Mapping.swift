@@ -58,7 +58,8 @@ extension Problem {
         case .overQuota(let limit):
             self.init(
                 .tooLarge,
-                "your uploads would exceed the quota of \(limit >> 20) MiB (inputs.quota_megabytes); delete some first")
+                "your uploads and large values would exceed the quota of \(limit >> 20) MiB (inputs.quota_megabytes); "
+                    + "delete some uploads or tasks first (see amas quotas)")
         case .tooManyUploads(let limit): self.init(.wrongState, "you have \(limit) uploads; delete some first")
         case .damaged: self.init(.internal, "the stored file is damaged")
         }
@@ -147,7 +148,7 @@ extension Problem {
         case .tooManyVoters(let limit): self.init(.membersRefused, "a cluster can have at most \(limit) voters")
         case .unknownAgent: self.init(.notFound, "custom agent not found")
         case .tooManyAgents(let limit):
-            self.init(.wrongState, "the limit of \(limit) custom agents is reached; delete one first")
+            self.init(.wrongState, "the limit of \(limit) custom agents is reached; delete one of yours first")
         case .conversation(.stateLost): self.init(.stateLost, ConversationRefusal.stateLost.explanation)
         case .conversation(.notLoaded): self.init(.storeUnavailable, ConversationRefusal.notLoaded.explanation)
         case .noDeadLetter: self.init(.notFound, "dead letter not found for this task")

@@ -91,11 +91,14 @@ package struct UploadRoutes: RouteGroup, RequestHandler {
         let all = try await Problem.offLoop {
             try await files.uploads(tenant: call.caller.tenant, owner: call.caller.name)
         }
+        let usage = try await Problem.offLoop {
+            try await files.usage(tenant: call.caller.tenant, owner: call.caller.name)
+        }
         let page = request.page(of: all, id: \.id)
         var answer = Answer.json { json in
             json.name("uploads")
             json.array(of: page.elements) { $0.object($1.write) }
-            json.field("used_bytes", all.reduce(0) { $0 + $1.bytes })
+            json.field("used_bytes", usage.bytes)
             json.field("quota_bytes", files.limits.quotaBytes)
             json.field("max_upload_bytes", files.limits.uploadBytes)
             page.writeEnd(to: &json)

@@ -14,7 +14,6 @@ import Telemetry
 /// The MCP servers whose tools agents may use. No route returns a credential.
 package struct MCPServerRoutes: RouteGroup, RequestHandler {
     static let timeoutSeconds: ClosedRange<Int> = 1...3_600
-    private static let serverLimit: Int = 200
     private static let path: String = "/api/v1/mcp/servers"
 
     package let context: APIContext
@@ -115,8 +114,9 @@ package struct MCPServerRoutes: RouteGroup, RequestHandler {
         guard servers.find(stored.server.name, in: state) == nil else {
             throw Problem(.wrongState, "an MCP server with this name exists")
         }
-        guard servers.all(in: state).count < Self.serverLimit else {
-            throw Problem(.tooMany(limit: UInt64(Self.serverLimit)))
+        let table: SharedTable = servers.table(in: state)
+        guard state.hasRoom(in: table, for: call.caller.name) else {
+            throw Problem(.tooMany(limit: UInt64(table.limit.limit)))
         }
         var answer = try await store(stored, with: credentials, in: state, call)
         (answer.status, answer.headers[.location]) = (201, "\(Self.path)/\(stored.server.name)")

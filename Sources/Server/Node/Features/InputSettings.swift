@@ -14,7 +14,7 @@ struct InputSettings: SettingGroup {
         ),
         (
             "inputs.quota_megabytes", 1...1 << 30, FileLimits().quotaBytes >> 20,
-            "Maximum total size of one user's uploads."
+            "Maximum total size of one user's uploads, large checkpoints and large results."
         ),
         (
             "inputs.upload_hours", 1...87_600, Int(FileLimits().uploadLifetime / .seconds(3_600)),

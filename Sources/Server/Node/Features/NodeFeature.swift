@@ -55,6 +55,7 @@ enum NodeFeatures {
         LearningFeature.self,
         WorkersFeature.self,
         JournalFeature.self,
+        QuotasFeature.self,
         UsageFeature.self,
         SandboxFeature.self,
         DatabaseFeature.self,

@@ -64,6 +64,7 @@ final class NodeParts: Sendable {
         var policy = configuration[JournalSettings.self].policy
         policy.redact = configuration.privacy.redactor(for: .storedOutput).redactDocument
         policy.vault = vault
+        policy.logQuotaBytes = configuration[QuotaSettings.self].logBytes ?? configuration.inputs.files.quotaBytes
         objects = configuration.makeObjectStore(client: egress, registry: registry)
         let stores = try NodeStores(
             configuration, cluster: cluster, journal: policy, objects: objects, registry: registry, logger: logger)

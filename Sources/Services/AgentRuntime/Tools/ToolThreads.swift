@@ -6,7 +6,7 @@ import Threads
 /// A few threads of our own for work that blocks or computes for long: reading files, parsing, waiting for a child.
 ///
 /// One pool per node, shared by all its agents. Its queue is bounded: one job too many is refused, not queued. A job
-/// that is cancelled while it waits is answered at once and never runs.
+/// that is cancelled while it waits is answered at once and never runs. Jobs take turns by their `WorkOwner`.
 public final class ToolThreads: Sendable {
     private let shared: Shared
 
@@ -38,7 +38,7 @@ public final class ToolThreads: Sendable {
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { (continuation: CheckedContinuation<Result<Value, AgentError>, Never>) in
                 job.wait(with: continuation)
-                if let refusal = shared.enqueue(job) { job.refuse(refusal) }
+                if let refusal = shared.enqueue(job, for: WorkOwner.current) { job.refuse(refusal) }
                 // A cancellation that came before `wait` found nobody to answer.
                 if Task.isCancelled { job.refuse(.cancelled) }
             }
@@ -84,7 +84,7 @@ extension ToolThreads: TaskExecutor {
 
     public func enqueue(_ job: consuming ExecutorJob) {
         let turn = Turn(job: UnownedJob(job), executor: self)
-        if let refusal = shared.enqueue(turn, isBounded: false) { turn.refuse(refusal) }
+        if let refusal = shared.enqueue(turn, for: "", isBounded: false) { turn.refuse(refusal) }
     }
 }
 
@@ -92,7 +92,7 @@ extension ToolThreads {
     /// The state that the threads hold: apart from `ToolThreads` itself, so that dropping the pool ends the threads.
     fileprivate final class Shared: Sendable {
         private struct State {
-            var queue: [any QueuedJob] = []
+            var queue: FairQueue<any QueuedJob> = FairQueue()
             var isShutDown = false
         }
 
@@ -104,11 +104,11 @@ extension ToolThreads {
         init(queueLimit: Int) { self.queueLimit = queueLimit }
 
         /// Returns why the job was refused, or nil.
-        func enqueue(_ job: any QueuedJob, isBounded: Bool = true) -> AgentError? {
+        func enqueue(_ job: any QueuedJob, for owner: String, isBounded: Bool = true) -> AgentError? {
             let refusal: AgentError? = state.withLock { state in
                 if state.isShutDown { return .shutDown }
-                if isBounded, state.queue.count >= queueLimit { return .overloaded }
-                state.queue.append(job)
+                if isBounded, !state.queue.hasRoom(for: owner, limit: queueLimit) { return .overloaded }
+                state.queue.append(job, for: owner)
                 return nil
             }
             if refusal == nil { available.signal() }
@@ -120,8 +120,7 @@ extension ToolThreads {
         func shutDown() {
             let waiting = state.withLock { state in
                 state.isShutDown = true
-                defer { state.queue = [] }
-                return state.queue
+                return state.queue.removeAll()
             }
             for job in waiting { job.refuse(.shutDown) }
             for _ in 0..<threadCount.load(ordering: .relaxed) { available.signal() }
@@ -136,11 +135,14 @@ extension ToolThreads {
         private func work() {
             while true {
                 available.wait()
-                let (job, isShutDown) = state.withLock { state in
-                    (state.queue.isEmpty ? nil : state.queue.removeFirst(), state.isShutDown)
+                let (next, isShutDown) = state.withLock { state in
+                    let next = state.queue.first()
+                    if let next { state.queue.start(next.owner) }
+                    return (next, state.isShutDown)
                 }
-                if let job {
-                    job.run()
+                if let next {
+                    next.element.run()
+                    state.withLock { $0.queue.finish(next.owner) }
                 } else if isShutDown {
                     return
                 }

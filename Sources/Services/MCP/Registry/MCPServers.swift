@@ -20,14 +20,16 @@ public struct MCPCredentials: Codable, Sendable, CustomReflectable {
 /// Finds and connects to the MCP servers of the replicated state and of this node's configuration.
 public final class MCPServers: Sendable {
     /// Processes of one configured server on one node.
-    private static let processLimit: Int = 16
+    private static let processLimit: SharedLimit = SharedLimit(16)
+    private static let serverLimit: SharedLimit = SharedLimit(200)
 
     private let configured: [StdioServer]
     private let client: EgressClient
     private let vault: SecretVault
     let tenant: String
     private let version: String
-    private let processes = Mutex<[String: Int]>([:])
+    /// The owner of each running process, by server.
+    private let processes = Mutex<[String: [String]]>([:])
     let calls: CounterFamily
 
     /// - Parameter version: of AMAS.
@@ -48,6 +50,13 @@ public final class MCPServers: Sendable {
     public func all(in state: ClusterState) -> [StoredServer] {
         Set(state.documents(tenant, MCPServer.collection).map(\.id) + configured.map(\.name)).sorted()
             .compactMap { find($0, in: state) }
+    }
+
+    public func table(in state: ClusterState) -> SharedTable {
+        let names: Set<String> = Set(state.documents(tenant, MCPServer.collection).map(\.id) + configured.map(\.name))
+        return SharedTable(name: "mcp_servers", limit: Self.serverLimit, total: names.count) { user in
+            names.count { self.find($0, in: state)?.server.ownership?.owner == user }
+        }
     }
 
     public func find(_ name: String, in state: ClusterState) -> StoredServer? {
@@ -152,14 +161,21 @@ public final class MCPServers: Sendable {
         guard let program = configured.first(where: { $0.name == server.name }) else {
             throw .notSent("it is not in this node's mcp.servers; all nodes need the same entries", mayPass: true)
         }
-        let release: @Sendable () -> Void = { self.processes.withLock { $0[program.name, default: 0] -= 1 } }
-        let running = processes.withLock { processes in
-            processes[program.name, default: 0] += 1
-            return processes[program.name, default: 0]
+        let owner: String = WorkOwner.current
+        let isAdmitted: Bool = processes.withLock { processes in
+            let owners: [String] = processes[program.name] ?? []
+            guard Self.processLimit.admits(total: owners.count, own: owners.count(where: { $0 == owner })) else {
+                return false
+            }
+            processes[program.name] = owners + [owner]
+            return true
         }
-        guard running <= Self.processLimit else {
-            release()
-            throw .busy
+        guard isAdmitted else { throw .busy }
+        let release: @Sendable () -> Void = {
+            self.processes.withLock { processes in
+                guard let index = processes[program.name]?.firstIndex(of: owner) else { return }
+                processes[program.name]?.remove(at: index)
+            }
         }
         let start: MCPClient.TransportFactory = { () async throws(MCPError) in try await StdioTransport.start(program) }
         return (start, program.secrets, release)

@@ -62,6 +62,11 @@ public struct FileStore: Sendable {
         try await call { backend throws(StorageError) in try await backend.uploads(tenant: tenant, owner: owner) }
     }
 
+    /// The bytes of a user's uploads and large values, and the number of uploads.
+    public func usage(tenant: String, owner: String) async throws(FileStoreError) -> (bytes: Int, uploads: Int) {
+        try await call { backend throws(StorageError) in try await backend.usage(tenant: tenant, owner: owner) }
+    }
+
     /// Restarts an upload's lifetime.
     /// - Returns: false if it is gone.
     public func keep(_ id: String) async throws(FileStoreError) -> Bool {
@@ -184,9 +189,7 @@ extension FileStore {
         let isUpload = file.kind == .upload
         guard isUpload || isNew && file.kind.countsTowardsQuota else { return }
         guard !isUpload || bytes <= limits.uploadBytes - file.bytes else { throw .tooLarge(limit: limits.uploadBytes) }
-        let usage = try await call { backend throws(StorageError) in
-            try await backend.usage(tenant: file.tenant, owner: file.owner)
-        }
+        let usage = try await usage(tenant: file.tenant, owner: file.owner)
         guard usage.bytes + bytes <= limits.quotaBytes else { throw .overQuota(limit: limits.quotaBytes) }
         guard !isNew || !isUpload || usage.uploads < limits.uploadsPerUser else {
             throw .tooManyUploads(limit: limits.uploadsPerUser)

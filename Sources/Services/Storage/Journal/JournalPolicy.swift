@@ -11,6 +11,8 @@ public struct JournalPolicy: Sendable {
     /// Removes from a text what the privacy policy does not let the cluster store.
     public var redact: @Sendable (String) -> String = { $0 }
     public var recordsPrompts = false
+    /// For the log lines of all tasks of one user.
+    public var logQuotaBytes: Int = FileLimits().quotaBytes
     /// How long a task can be resumed after it failed.
     public var resumeDays = 14
     public var resumePeriod: Duration { .seconds(resumeDays * 86_400) }

@@ -12,6 +12,11 @@ enum JournalSQL {
         "kind": .text, "step": .int8, "fields": .text, "content": .text,
     ])
 
+    private static let chargedRows: RowSet = RowSet(columns: [
+        "tenant": .text, "task_id": .text, "started_at": .timestamptz, "entry_id": .text, "ended_at": .timestamptz,
+        "kind": .text, "step": .int8, "fields": .text, "content": .text, "owner": .text, "bytes": .int8,
+    ])
+
     /// Safe to repeat. A resume can change an entry: an error that was replayed is then tried again.
     static func writing(_ entries: [(task: TaskKey, entry: JournalEntry)]) -> [(
         statement: PostgresStatement, bytes: Int
@@ -28,6 +33,32 @@ enum JournalSQL {
             WHERE task_journal.fields <> excluded.fields
             """
         return groups.map { (PostgresStatement(sql, rowSet.values($0.rows)), $0.bytes) }
+    }
+
+    /// Stores log lines, and adds the new ones to their owners' usage, so it is safe to repeat.
+    ///
+    /// It is one statement that locks the owners in order, and before their tasks, so that nodes do not deadlock on them.
+    static func charging(_ lines: [ChargedLine]) -> PostgresStatement {
+        let rows: [[PostgresValue]] = lines.map { line in
+            row(line.entry, of: line.task) + [.text(line.account.user.storable), .int8(Int64(line.entry.bytes))]
+        }
+        return PostgresStatement(
+            """
+            WITH lines AS (
+                SELECT DISTINCT ON (tenant, task_id, started_at, entry_id) * FROM \(chargedRows.source)),
+            written AS (
+                INSERT INTO task_journal
+                SELECT tenant, task_id, started_at, entry_id, ended_at, kind, step, fields, content FROM lines
+                ON CONFLICT DO NOTHING RETURNING tenant, task_id, started_at, entry_id),
+            added AS (
+                SELECT tenant, task_id, owner, sum(bytes) AS bytes
+                FROM written JOIN lines USING (tenant, task_id, started_at, entry_id) GROUP BY 1, 2, 3),
+            of_tasks AS (
+                INSERT INTO task_log_usage AS t SELECT * FROM added
+                ON CONFLICT (tenant, task_id, owner) DO UPDATE SET bytes = t.bytes + excluded.bytes)
+            INSERT INTO user_log_usage AS u SELECT tenant, owner, sum(bytes) FROM added GROUP BY 1, 2 ORDER BY 1, 2
+            ON CONFLICT (tenant, owner) DO UPDATE SET bytes = u.bytes + excluded.bytes
+            """, chargedRows.values(rows))
     }
 
     private static func row(_ entry: JournalEntry, of task: TaskKey) -> [PostgresValue] {

@@ -12,7 +12,7 @@ public struct JournalStore: Sendable {
         case sealed(SecretError)
     }
 
-    private static let timeout = Duration.seconds(5)
+    static let timeout = Duration.seconds(5)
     static let partsTimeout = Duration.seconds(30)
     private static let expiryBatch = 100
     /// The clock of the node that records an entry can differ from the leader's, which stamps the task.
@@ -27,14 +27,17 @@ public struct JournalStore: Sendable {
     }
 
     /// Safe to repeat. Leaves nothing about a task that was deleted.
-    public func write(_ entries: [(task: TaskKey, entry: JournalEntry)], in state: ClusterState)
+    public func write(
+        _ entries: [(task: TaskKey, entry: JournalEntry)], lines: [ChargedLine] = [], in state: ClusterState
+    )
         async throws(StorageError)
     {
-        guard let cluster = ClusterIdentity(state) else { throw .unavailable(reason: "the cluster is bootstrapping") }
+        let cluster: ClusterIdentity = try identity(state)
         // The database's owner is checked only after a statement has run, so a read comes before the write.
         _ = try await pool.rows(
             PostgresStatement("SELECT"), of: cluster, operation: "journal_write", timeout: Self.timeout)
-        let writes = JournalSQL.writing(entries).map(\.statement)
+        let writes = JournalSQL.writing(entries).map(\.statement) + (lines.isEmpty ? [] : [JournalSQL.charging(lines)])
+        let entries: [(task: TaskKey, entry: JournalEntry)] = entries + lines.map { (task: $0.task, entry: $0.entry) }
         let statements = DeletionSQL.guarding(writes, about: Array(Set(entries.map(\.task))), in: state)
         // A prompt's message has no time of its own.
         let times = entries.filter { $0.entry.kind != .promptMessage }.map {

@@ -3,7 +3,7 @@ import Postgres
 extension StorageSchema {
     /// Records which of the nodes' direct writes the database has, and which it has lost. Indexes reassigned tasks.
     /// Adds fractions of a micro-dollar, estimates and the providers' request IDs to the usage ledger.
-    /// Adds the tables of conversations.
+    /// Adds the tables of conversations, and those that count log lines against a quota.
     static let receipts = PostgresMigration(
         number: 20, name: "receipts",
         sql: #"""
@@ -52,5 +52,5 @@ extension StorageSchema {
                 ADD unpriced_calls bigint NOT NULL DEFAULT 0,
                 ADD audio_input_tokens bigint NOT NULL DEFAULT 0,
                 ADD audio_output_tokens bigint NOT NULL DEFAULT 0;
-            """# + conversationTables)
+            """# + conversationTables + logUsageTables)
 }

@@ -131,7 +131,7 @@ final class TestNode: Sendable {
             AnalyticsRoutes(context, database: api.database, queryCache: api.queryCache),
             NotificationRoutes(context, database: api.database), DashboardFiles(dashboard),
             UploadRoutes(context, files: files), SecretRoutes(context, vault: vault),
-            KeyringRoutes(context, keyring: keyring),
+            KeyringRoutes(context, keyring: keyring), QuotaRoutes(context, files: files, journal: journal, mcp: nil),
             AutomationRoutes(context, automation: automation, intake: api.submission),
             GraphRoutes(context, service: others.graph, tasks: api.tasks, cache: api.queryCache),
             MCPServerRoutes(context, mcp: nil),

@@ -259,7 +259,7 @@ enum Invariants {
             problems.append("\(key) is dead and alive")
         }
         if state.tables.deadLetters.count > state.limits.deadLetters { problems.append("too many dead letters") }
-        if state.tables.agents.count > state.limits.agents { problems.append("too many agents") }
+        if state.tables.agents.count > state.agentTable.limit.capacity { problems.append("too many agents") }
         return problems
     }
 

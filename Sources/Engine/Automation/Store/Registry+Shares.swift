@@ -1,0 +1,44 @@
+package import ClusterState
+
+extension Rule {
+    package var holder: String { owner.name }
+}
+
+extension Schedule {
+    package var holder: String { owner.name }
+}
+
+extension Integration {
+    package var holder: String { createdBy }
+}
+
+extension Registry {
+    func documents(of user: String, in state: ClusterState) -> some Sequence<StoredDocument> {
+        state.documents(collection).lazy.filter { document in
+            // A schedule's tag saves decoding the largest table.
+            collection == .schedule ? document.record.tags == [user] : document.decoded(Value.self)?.holder == user
+        }
+    }
+
+    func table(in state: ClusterState) -> SharedTable {
+        let total: Int = state.documents(collection).count { _ in true }
+        return SharedTable(name: "\(collection.rawValue)s", limit: SharedLimit(limit), total: total) { user in
+            documents(of: user, in: state).count { _ in true }
+        }
+    }
+
+    func requireRoom(for user: String, in state: ClusterState) throws(AutomationError) {
+        let table: SharedTable = table(in: state)
+        guard table.total >= limit else { return }
+        // The reserve must not fill the storage that events and deliveries need.
+        guard state.hasRoom(in: table, for: user), !state.exceedsShare(with: documents(of: user, in: state)) else {
+            throw .conflict("there are \(table.total) \(table.name), and you have used your share; delete some first")
+        }
+    }
+}
+
+extension ClusterState {
+    package var automationTables: [SharedTable] {
+        [Rule.registry.table(in: self), Schedule.registry.table(in: self), Integration.registry.table(in: self)]
+    }
+}
