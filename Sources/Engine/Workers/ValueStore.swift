@@ -2,6 +2,7 @@ package import AgentRuntime
 package import ClusterState
 import Digests
 import FoundationEssentials
+import Orchestration
 package import Secrets
 package import Storage
 import SwiftProtobuf
@@ -125,6 +126,9 @@ package struct ValueStore: Sendable {
     }
 
     private func content(of file: StoredFile) async throws(Failure) -> [UInt8] {
+        guard await RequestMemory.current?.reserve(Int(file.bytes)) != false else {
+            throw .store(.unavailable(.unavailable(reason: RequestMemory.refusal)))
+        }
         do throws(FileStoreError) {
             return try await files.content(of: file)
         } catch {

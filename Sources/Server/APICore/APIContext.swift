@@ -22,6 +22,8 @@ package final class APIContext: Sendable {
     package let origins: CrossOrigin
     package let rates: RateLimiter
     package let condition = ServerCondition()
+    /// The bytes of the large values that requests hold.
+    let valueMemory: FairSemaphore
     /// The requests that wait under `Prefer: wait`.
     package let waits = Waits()
     /// The threads that serve connections. `APIServer.stop` shuts them down.
@@ -47,6 +49,9 @@ package final class APIContext: Sendable {
         self.tracer = tracer
         self.clock = clock
         self.logger = logger
+        valueMemory = FairSemaphore(
+            capacity: configuration.limits.valueBytesInFlight, reserve: configuration.limits.valueBytesInFlight / 4,
+            waitingLimit: max(1, configuration.limits.requestsInFlight / 4))
         origins = CrossOrigin(allowed: configuration.allowedOrigins)
         eventLoops = MultiThreadedEventLoopGroup(numberOfThreads: configuration.eventLoops)
         rates = RateLimiter(

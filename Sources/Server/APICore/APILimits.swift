@@ -40,6 +40,8 @@ public struct APILimits: Sendable {
     public var promptBytes = 32 << 20
     /// The bodies of all model requests in progress on this node.
     public var promptBytesInFlight = 512 << 20
+    /// The large bodies and values of all other requests together. Each needs several times its size in memory.
+    public var valueBytesInFlight = 128 << 20
     public var promptValues = 4 << 20
     /// `parameters` of a task or a step, as JSON text.
     public var parametersBytes = 1 << 20

@@ -32,16 +32,21 @@ struct Responder: RequestHandler {
         var answer: Answer
         var heldBytes = 0
         defer { if heldBytes > 0 { context.condition.holdBodyBytes(-heldBytes) } }
+        var memory: RequestMemory?
+        defer { memory?.end() }
         do {
             switch try await admit(&call, busy: busy) {
             case .answered(let early): answer = early
             case .route(let route):
                 startSpan(&call, since: start)
-                try await readBody(route, request, &call, writer, channel, heldBytes: &heldBytes)
+                if !route.traits.isProxied, let caller = call.principal {
+                    memory = RequestMemory(in: context.valueMemory, for: caller.name)
+                }
+                try await readBody(route, request, &call, writer, channel, memory, heldBytes: &heldBytes)
                 let complete = call
-                let handle = {
+                let handle = { [memory] in
                     try await LogContext.with(requestID: complete.requestID, trace: complete.trace) {
-                        try await route.handler(complete)
+                        try await RequestMemory.$current.withValue(memory) { try await route.handler(complete) }
                     }
                 }
                 let watchesClient = route.traits.endsWithClient && call.requestClass == .waiting
@@ -220,7 +225,7 @@ struct Responder: RequestHandler {
 
     private func readBody(
         _ route: Route, _ request: Request, _ call: inout Call, _ writer: borrowing ResponseWriter,
-        _ channel: any Channel, heldBytes: inout Int
+        _ channel: any Channel, _ memory: RequestMemory?, heldBytes: inout Int
     ) async throws {
         if case .stream = route.body {
             (call.stream, call.requestClass) = (StreamedBody(request.body, on: channel), .waiting)
@@ -230,12 +235,14 @@ struct Responder: RequestHandler {
         let length = call.header(.contentLength).flatMap { Int($0) }
         let limit = route.traits.bodyBytes ?? limits.bodyBytes
         guard length ?? 0 <= limit else { throw bodyTooLarge(limit, route) }
+        try await reserve(length ?? 0, in: memory)
         try await invite(bodyOf: call, writer)
         var body: [UInt8] = []
         body.reserveCapacity(length ?? 0)
         for try await buffer in request.body {
             guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit, route) }
             if route.traits.isProxied { try hold(buffer.readableBytes, in: &heldBytes) }
+            if length == nil, body.count > RequestMemory.smallBytes { try await reserve(limit, in: memory) }
             body.append(contentsOf: buffer.readableBytesView)
         }
         call.body = body
@@ -254,6 +261,14 @@ struct Responder: RequestHandler {
         guard let expectation = call.header(.expect) else { return }
         guard expectation.lowercased() == "100-continue" else { throw Problem(.expectationFailed) }
         try await writer.writeInformationalHead(HTTPResponse(status: .continue))
+    }
+
+    private func reserve(_ bytes: Int, in memory: RequestMemory?) async throws(Problem) {
+        guard await memory?.reserve(bytes) == false else { return }
+        metrics.refusals.with("in_flight").increment()
+        var problem = Problem(.overloaded, RequestMemory.refusal)
+        problem.closesConnection = true
+        throw problem
     }
 
     /// A proxied body stays in memory until its response ends, which can take minutes.

@@ -16,6 +16,7 @@ public struct HTTPSettings: Sendable {
     var rates: RateLimits
     var modelBodyBytes: Int
     var modelBytesInFlight: Int
+    var valueBytesInFlight: Int
 }
 
 extension SettingReader {
@@ -30,7 +31,8 @@ extension SettingReader {
         return HTTPSettings(
             administration: administration.host.isEmpty ? nil : administration, tls: httpTLS(canRead: canRead),
             trustedProxies: trustedProxies(), forwardingHeader: forwardingHeader(), allowedOrigins: allowedOrigins(),
-            rates: rates(), modelBodyBytes: body << 20, modelBytesInFlight: inFlight << 20)
+            rates: rates(), modelBodyBytes: body << 20, modelBytesInFlight: inFlight << 20,
+            valueBytesInFlight: integer("http.value_in_flight_megabytes") << 20)
     }
 
     private mutating func rates() -> RateLimits {

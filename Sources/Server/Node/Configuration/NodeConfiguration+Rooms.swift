@@ -87,6 +87,7 @@ extension NodeConfiguration {
         api.rates = http.rates
         api.limits.promptBytes = http.modelBodyBytes
         api.limits.promptBytesInFlight = http.modelBytesInFlight
+        api.limits.valueBytesInFlight = http.valueBytesInFlight
         api.requiresLoopbackHost = isLocal
         return api
     }

@@ -174,6 +174,11 @@ public struct Setting: Sendable {
             standard: "\(APILimits().promptBytesInFlight >> 20)",
             meaning: "Total size of the requests to /v1 that a node serves at once, in MiB. Further requests get 503."),
         Setting(
+            key: "http.value_in_flight_megabytes", kind: .integer(1...65_536),
+            standard: "\(APILimits().valueBytesInFlight >> 20)",
+            meaning: "Total size of the checkpoints, results and batches over 1 MiB that a node handles at once, "
+                + "in MiB. Further requests wait up to 5 s, and then get 503."),
+        Setting(
             key: "http.logins_per_minute", kind: .integer(SettingReader.requestsPerMinute),
             standard: "\(RateLimits().logins)",
             meaning: "Rate limit for login attempts, per address or IPv6 network."),
