@@ -4,6 +4,18 @@ import Testing
 
 @Suite("Tables that users share")
 struct SharedLimitTests {
+    @Test("a full list drops the oldest row of the owner who has most")
+    func surplus() {
+        let owners: [String] = ["ann", "bob", "bob", "bob"]
+        var index = OwnerIndex<Int>()
+        for (row, owner) in owners.enumerated() { index.insert(row, of: owner) }
+        for row in [1, 2, 0, 3] {
+            #expect(index.firstOfLargest == row)
+            index.remove(row, of: owners[row])
+        }
+        #expect(index.firstOfLargest == nil)
+    }
+
     @Test("each user gets half of what the others have left, once the reserve is active", arguments: [true, false])
     func reserve(isActive: Bool) throws {
         var limits = Limits()

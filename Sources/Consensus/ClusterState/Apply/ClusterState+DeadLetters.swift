@@ -6,7 +6,7 @@ import TextEncoding
 extension ClusterState {
     mutating func noteDeadLetter(_ key: TaskKey, _ record: TaskRecord, _ failure: Failure) {
         guard machineVersion >= Self.waitingSince, failure.reason?.isDeadLetter == true else { return }
-        while tables.deadLetters.count >= limits.deadLetters, let oldest = indexes.deadLetters.first {
+        while tables.deadLetters.count >= limits.deadLetters, let oldest = surplusDeadLetter {
             removeDeadLetter(oldest.task)
         }
         let spec = spec(of: key)

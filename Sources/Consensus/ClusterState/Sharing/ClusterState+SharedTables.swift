@@ -17,6 +17,20 @@ extension ClusterState {
         }
     }
 
+    /// Whether a task of this user can get another dry replay.
+    func hasReplayRoom(for user: String) -> Bool {
+        let replays = tables.replays
+        let table = SharedTable(name: "replays", limit: SharedLimit(limits.replays), total: replays.count) { user in
+            replays.rows.count { Bytes.equal($0.value.record.job.user, user) }
+        }
+        return hasRoom(in: table, for: user)
+    }
+
+    /// The dead letter that a full list drops.
+    var surplusDeadLetter: OutboxKey? {
+        machineVersion >= Self.reservesSince ? indexes.deadLetterOwners.firstOfLargest : indexes.deadLetters.first
+    }
+
     public func hasRoom(in table: SharedTable, for user: String) -> Bool {
         guard machineVersion >= Self.reservesSince else { return table.total < table.limit.limit }
         return table.limit.admits(total: table.total, own: table.count(user))
