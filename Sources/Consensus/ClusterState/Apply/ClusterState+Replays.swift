@@ -9,7 +9,6 @@ extension ClusterState {
         guard let task = task(key) else { return .rejected(absence(of: key)) }
         guard WorkerVersion.isValid(command.version) else { return .rejected(.invalid(field: "version")) }
         guard task.spec.isWorkerStep(command.step) else { return .rejected(.unknownStep) }
-        guard tables.replays.count < limits.replays else { return .rejected(.tooMany(limit: UInt64(limits.replays))) }
         var replay = ReplayRecord()
         replay.tenant = key.tenant
         replay.taskID = key.id
@@ -18,6 +17,7 @@ extension ClusterState {
         replay.job.version = command.version
         replay.job.dueAt = currentRevision.rawValue
         replay.expiresAt = position.now.adding(milliseconds: limits.replayMilliseconds).microseconds
+        guard hasReplayRoom(for: replay.job.user) else { return .rejected(.tooMany(limit: UInt64(limits.replays))) }
         putReplay(replay)
         return .done(count: replay.job.dueAt)
     }

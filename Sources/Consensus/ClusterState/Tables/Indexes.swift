@@ -35,6 +35,7 @@ struct Indexes: Sendable {
     private(set) var spendingDays = OrderedSet<SpendingDayKey>()
     /// The one that failed first comes first.
     private(set) var deadLetters = OrderedSet<OutboxKey>()
+    private(set) var deadLetterOwners: OwnerIndex<OutboxKey> = OwnerIndex()
     /// Names of users by tenant, issuer and subject.
     private(set) var identities = OrderedMap<BytesKey, String>()
     private(set) var administrators = 0
@@ -319,6 +320,8 @@ struct Indexes: Sendable {
     mutating func deadLetterChanged(_ key: TaskKey, from old: DeadLetterRecord?, to new: DeadLetterRecord?) {
         if let old { deadLetters.remove(OutboxKey(revision: old.revision, task: key)) }
         if let new { deadLetters.insert(OutboxKey(revision: new.revision, task: key)) }
+        if let old { deadLetterOwners.remove(OutboxKey(revision: old.revision, task: key), of: old.createdBy) }
+        if let new { deadLetterOwners.insert(OutboxKey(revision: new.revision, task: key), of: new.createdBy) }
     }
 
     mutating func userChanged(_ user: (tenant: String, name: String), from old: UserRecord?, to new: UserRecord) {
