@@ -33,7 +33,8 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                 machine: machine, covered: restored, crashes: crashes, store: store, limits: limits, logger: logger,
                 callbacks: callbacks)
             crashes.watchThisThread()
-            while let batch = requests.take(until: nil) {
+            while let batch = requests.take(until: worker.nextSnapshotCheck) {
+                if batch.isEmpty { worker.snapshotIfDue() }
                 for request in Self.merged(batch) {
                     guard worker.run(request) else { return }
                 }
@@ -92,6 +93,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         private let writing = Mailbox<(size: Int, milliseconds: UInt64)>()
         private var earlySnapshotAt: MonotonicTime
         private var isWriting = false
+        private var hasFailed = false
 
         init(
             machine: Machine, covered: SnapshotDescriptor, crashes: CrashGuard, store: SnapshotStore,
@@ -147,19 +149,29 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             return true
         }
 
+        /// The payloads that only a further snapshot takes out of memory. A short entry can bring many, by a fold.
+        private var unsavedPayloadBytes: Int { entriesSinceSnapshot > 0 ? store.payloads.residentBytes : 0 }
+        private var hasManyPayloads: Bool { unsavedPayloadBytes > limits.snapshotAfterBytes / 10 }
+
+        /// Nil unless a snapshot can become due without a further entry.
+        var nextSnapshotCheck: MonotonicTime? { hasManyPayloads ? MonotonicTime.now.adding(milliseconds: 1_000) : nil }
+
         /// The image is immutable: it is written beside while entries go on being applied.
-        private mutating func snapshotIfDue() {
+        mutating func snapshotIfDue() {
             let now = MonotonicTime.now
             if isWriting, let written = writing.take(until: MonotonicTime(microseconds: 0))?.last {
                 isWriting = false
                 snapshotBytes = written.size
+                hasFailed = written.size == 0
                 earlySnapshotAt = now.adding(
                     milliseconds: max(limits.snapshotAfterMilliseconds, 33 * written.milliseconds))
             }
-            let isLong =
-                entriesSinceSnapshot >= limits.snapshotAfterEntries || bytesSinceSnapshot >= limits.snapshotAfterBytes
-            let isEarly = now >= earlySnapshotAt && entriesSinceSnapshot >= limits.snapshotAfterEntries / 10
-            guard !isWriting, isEarly || isLong && bytesSinceSnapshot >= snapshotBytes / 4 else { return }
+            // After a failure the payloads are still in memory, and must not cause a new attempt at once.
+            let bytes = max(bytesSinceSnapshot, hasFailed ? 0 : unsavedPayloadBytes)
+            let isLong = entriesSinceSnapshot >= limits.snapshotAfterEntries || bytes >= limits.snapshotAfterBytes
+            let isEarly =
+                now >= earlySnapshotAt && (entriesSinceSnapshot >= limits.snapshotAfterEntries / 10 || hasManyPayloads)
+            guard !isWriting, isEarly || isLong && bytes >= snapshotBytes / 4 else { return }
             entriesSinceSnapshot = 0
             bytesSinceSnapshot = 0
             isWriting = true

@@ -24,6 +24,7 @@ extension Problem {
         switch error {
         case let problem as Problem: self = problem
         case let error as WorkerError: self.init(error)
+        case let error as PayloadError: self.init(error)
         case let error as ValueStore.Failure: self.init(error)
         case let error as FileStoreError: self.init(error)
         case let error as AutomationError: self.init(error)

@@ -98,8 +98,8 @@ struct BackupCommand: ParsableCommand {
 
         func run() async throws {
             let node = try options.load()
-            var payloads: [BroughtPayload] = []
-            let state = try BackupCommand.read(file, supporting: node.machineVersion) { payloads += $0 }
+            var payloads = BackupPayloads(file, supporting: node.machineVersion)
+            let state = try BackupCommand.read(file, supporting: node.machineVersion) { payloads.keepIfNeeded($0) }
             let findings = try await RestoreTarget(
                 backup: state, node: node, allowsMissingHistory: allowMissingHistory,
                 allowsConnectedNodes: allowConnectedNodes
@@ -118,7 +118,7 @@ struct BackupCommand: ParsableCommand {
                 wallTimeMicroseconds: UInt64(time(nil)) * 1_000_000)
             refounding.laterOutcomes = findings.laterOutcomes
             try CommandFailure.reporting {
-                try QuorumRecovery.restore(server, from: state, payloads: payloads, by: refounding)
+                try QuorumRecovery.restore(server, from: state, by: refounding) { try payloads.next() }
             }
             Terminal.error(
                 """

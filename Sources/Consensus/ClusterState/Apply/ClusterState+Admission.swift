@@ -25,7 +25,7 @@ extension ClusterState {
 
     /// Slots bound the reservations of nodes, and this those of workers. A user with few leases always gets another.
     public func mayLease(for user: String) -> Bool {
-        !areLeasesLimited || load(of: user).reservedBytes <= resultsPart / 10
+        brakeAllowsLease(for: user) && (!areLeasesLimited || load(of: user).reservedBytes <= resultsPart / 10)
     }
 
     var areLeasesLimited: Bool {
@@ -88,7 +88,8 @@ extension ClusterState {
             admittedBytes + bytes > settings.admissionLimitBytes && !isGuaranteed
             || UInt64(indexes.outbox.count) >= settings.admissionLimitTasks
             || indexes.documents.liveBytes > limits.liveDocumentBytes
-        return isFull || exceedsShare(user) ? .overloaded(retryAfterSeconds: limits.overloadRetrySeconds) : nil
+        let isRefused = isFull || exceedsShare(user) || exceedsHistoryShare(user)
+        return isRefused ? .overloaded(retryAfterSeconds: limits.overloadRetrySeconds) : nil
     }
 }
 

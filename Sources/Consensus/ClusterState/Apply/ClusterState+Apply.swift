@@ -158,6 +158,8 @@ extension ClusterState {
         case .checkpointSaved(let command): return apply(command)
         case .budgetReserved(let command): return apply(command)
         case .checkpointsRestored(let command): return apply(command)
+        case .historiesFolded(let command): return apply(command)
+        case .historiesUnfolded(let command): return apply(command)
         case .heldTasksDecided(let command): return apply(command)
         case .queueLimited(let command): return apply(command)
         case .queueDeployed(let command):

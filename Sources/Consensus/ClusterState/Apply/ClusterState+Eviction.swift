@@ -30,6 +30,7 @@ extension ClusterState {
         releaseInstructions(of: record, at: key)
         removeCheckpoints(of: key, &record)
         removeStream(of: key, &record)
+        if record.isFolded { putFold(FoldRecord(), at: key, of: &record) }
         removeSpec(key)
         removeResult(key)
         forgetFeedback(on: key)

@@ -31,6 +31,8 @@ extension ClusterState {
         guard isHeld || (!onlyReleases && record.status.isTerminal && record.attempt < .max) else {
             return .rejected(.wrongState(record.status))
         }
+        // The proposer unfolds a finished task first, so this one has finished only a moment ago.
+        if record.isFolded, !isHeld { return .rejected(.overloaded(retryAfterSeconds: 1)) }
         if command.hasResumption, let rejection = rejection(of: command.resumption, key, record, spec, isLive: isLive) {
             return .rejected(rejection)
         }

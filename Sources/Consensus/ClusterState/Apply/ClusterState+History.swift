@@ -24,16 +24,20 @@ extension ClusterState {
     /// - Parameter row: its sequence and its end are filled in unless it has them.
     mutating func note(_ row: CheckpointRecord, _ key: TaskKey, _ record: inout TaskRecord) {
         guard keepsJournal else { return }
-        if record.notes >= limits.notesPerTask,
-            let oldest = checkpointRows(of: key, step: CheckpointKey.historyStep).first(where: { _ in true })
-        {
-            removeCheckpoint(oldest.key, of: &record)
-        }
+        // The oldest notes of a folded task are in its pages, and are dropped when those come back.
+        dropOldestNotes(of: key, &record, keeping: limits.notesPerTask * (record.isFolded ? 2 : 1) - 1)
         var row = row
         record.lastSequence &+= 1
         if row.sequence == 0 { row.sequence = record.lastSequence }
         if row.details.endedWall == 0 { row.details.endedWall = entry.wallTime }
         putCheckpoint(row, at: CheckpointKey(key, note: record.lastSequence), of: &record)
+    }
+
+    mutating func dropOldestNotes(of key: TaskKey, _ record: inout TaskRecord, keeping count: UInt32) {
+        guard record.notes > count else { return }
+        for row in checkpointRows(of: key, step: CheckpointKey.historyStep).prefix(Int(record.notes - count)) {
+            removeCheckpoint(row.key, of: &record)
+        }
     }
 
     mutating func noteAttempt(
@@ -98,7 +102,7 @@ extension ClusterState {
             && steps(of: key).contains { $0.status == .failed && !$0.plan.queue.isEmpty }
         record.isResumable = status == .failed || status == .completed && hasFailedWorker
         if status == .completed, !record.isResumable, record.checkpoints > 0 { returnUnreadMessages(of: key) }
-        if !record.isResumable, indexes.outboxBytes > settings.admissionLimitBytes / Self.journalShare {
+        if !record.isResumable, !record.isFolded, indexes.outboxBytes > settings.admissionLimitBytes / Self.journalShare {
             dropUnwritten(checkpointRows(of: key, step: nil).map(\.key), of: key, &record)
             trimStream(of: key, &record, to: StreamLimits.bytesPerTaskUnderPressure)
         }

@@ -49,7 +49,20 @@ extension ClusterState {
         guard record.checkpointBytes + command.value.length <= bytes else { return .tooLarge(limitBytes: bytes) }
         // Only a message lets a task that waits for it finish, and so free its bytes.
         if record.suspensions.contains(where: { $0.topics.contains { Bytes.equal($0, command.topic) } }) { return nil }
-        return admissionRejection(reserving: command.value.length, for: record.grant.user)
+        let rejection = admissionRejection(reserving: command.value.length, for: record.grant.user)
+        return rejection != nil && foldsHistories && hasOpenWait(on: command.topic, key, record) ? nil : rejection
+    }
+
+    /// Whether a step that is not suspended waits for the topic, and has no message on it yet.
+    private func hasOpenWait(on topic: String, _ key: TaskKey, _ record: TaskRecord) -> Bool {
+        let next = tables.checkpoints.rows.first(from: CheckpointKey(key, topic: topic, sequence: 0))
+        if let next, next.key <= CheckpointKey(key, topic: topic, sequence: .max) { return false }
+        return record.jobs.contains { job in
+            checkpointRows(of: key, step: job.step).contains { _, held in
+                let row = held.record
+                return row.details.contentCode == .pending && row.wait.topics.contains { Bytes.equal($0, topic) }
+            }
+        }
     }
 
     mutating func enqueue(_ message: MessageRecord, value: Payload, _ key: TaskKey, _ record: inout TaskRecord) {

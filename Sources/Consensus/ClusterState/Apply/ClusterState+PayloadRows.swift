@@ -79,6 +79,7 @@ extension ClusterState {
         guard let row = tables.checkpoints.remove(key, &entry.changes) else { return }
         let decoded = Row(row.record, encoded: row.bytes[...])
         record.storedBytes -= forget(decoded)
+        for part in decoded.record.payloadParts { record.foldedBytes -= part.foldedBytes }
         record.uncount(decoded.record, at: key)
     }
 
@@ -97,11 +98,14 @@ extension ClusterState {
     private mutating func account<Held: TableRow>(
         for new: Held.Record, _ byteCount: Int, insteadOf old: Held?, _ record: inout TaskRecord
     ) where Held.Record: PayloadBearing {
-        let before = old?.footprint ?? 0
+        let oldParts = old?.record.payloadParts ?? []
+        let before = oldParts.reduce(UInt64(old?.byteCount ?? 0)) { $0 + $1.storedBytes }
         precondition(record.storedBytes >= before, "stored bytes are the sum of the task's rows")
         let parts = new.payloadParts
-        record.storedBytes = record.storedBytes - before + parts.reduce(UInt64(byteCount)) { $0 + $1.length }
-        indexes.payloadsChanged(from: old?.record.payloadParts ?? [], to: parts)
+        record.storedBytes = record.storedBytes - before + parts.reduce(UInt64(byteCount)) { $0 + $1.storedBytes }
+        for part in oldParts { record.foldedBytes -= part.foldedBytes }
+        for part in parts { record.foldedBytes += part.foldedBytes }
+        indexes.payloadsChanged(from: oldParts, to: parts)
     }
 
     @discardableResult
@@ -109,7 +113,7 @@ extension ClusterState {
         guard let row else { return 0 }
         let parts = row.mayNamePayloads ? row.record.payloadParts : []
         indexes.payloadsChanged(from: parts, to: [])
-        return parts.reduce(UInt64(row.byteCount)) { $0 + $1.length }
+        return parts.reduce(UInt64(row.byteCount)) { $0 + $1.storedBytes }
     }
 
     /// What has ended and is in PostgreSQL is hardly read before it is evicted: until then its rows are compressed.
@@ -163,5 +167,5 @@ extension PayloadPart {
 
 extension TableRow where Record: PayloadBearing {
     /// Bytes of the record and of what it names.
-    var footprint: UInt64 { record.payloadParts.reduce(UInt64(byteCount)) { $0 + $1.length } }
+    var footprint: UInt64 { record.payloadParts.reduce(UInt64(byteCount)) { $0 + $1.storedBytes + $1.foldedBytes } }
 }

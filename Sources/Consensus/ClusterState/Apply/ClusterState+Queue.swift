@@ -20,7 +20,7 @@ extension ClusterState {
         if machineVersion >= Self.waitingSince { record.queuedAt = position.now.microseconds }
         guard record.routeCode == .node else { return }
         if indexes.queue.isEmpty, entry.assignmentsLeft > 0, let node = indexes.roomiestNode, mayStartWork,
-            takePermits(&record, at: key)
+            !record.isFolded, takePermits(&record, at: key)
         {
             assign(&record, at: key, to: node)
             return

@@ -19,6 +19,10 @@ extension ClusterState {
         replay.expiresAt = position.now.adding(milliseconds: limits.replayMilliseconds).microseconds
         guard hasReplayRoom(for: replay.job.user) else { return .rejected(.tooMany(limit: UInt64(limits.replays))) }
         putReplay(replay)
+        if var record = tables.tasks[key], record.isFolded {
+            record.needsUnfold = true
+            putTask(record, at: key)
+        }
         return .done(count: replay.job.dueAt)
     }
 
@@ -80,6 +84,10 @@ extension ClusterState {
     mutating func removeReplay(_ key: NumberKey) {
         guard let row = tables.replays.remove(key, &entry.changes) else { return }
         indexes.replayChanged(key, from: row.record, to: nil)
+        // The replay has kept the task's rows in memory.
+        guard let task = row.record.task, var record = tables.tasks[task], record.keepsRows else { return }
+        record.keepsRows = false
+        putTask(record, at: task)
     }
 }
 

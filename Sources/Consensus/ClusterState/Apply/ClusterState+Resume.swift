@@ -154,7 +154,7 @@ extension ClusterState {
             supportsWorkerVersions && row.binding.step < spec.steps.count
                 && WorkerVersion.isValidOrEmpty(row.binding.version)
         }
-        return areStepsValid && areBindingsValid
+        return areStepsValid && areBindingsValid && !part.streamRows.contains(where: \.record.hasFoldedLines)
             && part.checkpoints.allSatisfy { row in
                 (1...limits.checkpointNameBytes).contains(row.name.utf8.count)
                     && row.record.value.problem(limit: limits.checkpointBytes) == nil

@@ -94,13 +94,19 @@ extension ClusterState {
             job.agent = spec.steps[Int(step)].agent
             job.user = record.grant(of: spec).user
             job.claims = currentStep(step, of: key, record)?.step.claims ?? 0
-            job.needsProtocolTwo = checkpointRows(of: key, step: step).contains {
-                let row = $0.value.record
-                return row.hasWait || !row.rejectedBy.isEmpty || row.details.needsProtocolTwo(under: $0.key.name)
-            }
+            job.needsProtocolTwo = needsProtocolTwo(step: step, of: key)
+            job.awaitsHistory = record.isFolded
         }
         if supportsWorkerVersions { classify(&job, key, record) }
         return job
+    }
+
+    func needsProtocolTwo(step: UInt32, of key: TaskKey) -> Bool {
+        if tables.folds[key]?.protocolTwoSteps.contains(step) == true { return true }
+        return checkpointRows(of: key, step: step).contains {
+            let row = $0.value.record
+            return row.hasWait || !row.rejectedBy.isEmpty || row.details.needsProtocolTwo(under: $0.key.name)
+        }
     }
 
     /// The row that a report on a step goes to. A worker's step keeps one row, however often its task changes nodes.

@@ -13,6 +13,7 @@ extension ClusterState {
         let old = tables.tasks[key]
         let reservation = supportsTeams ? runningReservation(of: record, at: key, replacing: old) : record.reservedBytes
         if reservation != record.reservedBytes { record.reservedBytes = reservation }
+        if foldsHistories { trackFolding(of: &record, replacing: old) }
         indexes.taskChanged(key, from: old, to: record)
         tables.tasks.put(record, at: key, &entry.changes)
         if let old { releaseInstructions(of: old, at: key) }

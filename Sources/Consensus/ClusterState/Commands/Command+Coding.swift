@@ -35,6 +35,8 @@ extension Command {
         case _ where body?.hasControlFields == true: ClusterState.agentControlSince
         case .commandsBatched: ClusterState.batchesSince
         case _ where hasHandOffFields: ClusterState.batchesSince
+        case .historiesFolded, .historiesUnfolded: ClusterState.foldingSince
+        case .settingsChanged(let command) where command.settings.historyLimitBytes > 0: ClusterState.foldingSince
         case .conversationDeleted: ClusterState.conversationsSince
         case _ where body?.hasConversationFields == true: ClusterState.conversationsSince
         case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,

@@ -27,6 +27,8 @@ extension Settings {
         if !(1...greatestResult).contains(resultLimitBytes) { return "settings.result_limit_bytes" }
         if admissionLimitBytes > 1 << 40 { return "settings.admission_limit_bytes" }
         if admissionLimitTasks > 10_000_000 { return "settings.admission_limit_tasks" }
+        let greatestHistory = version < ClusterState.foldingSince ? 0 : FoldLimits.greatestHistoryBytes
+        if historyLimitBytes > greatestHistory { return "settings.history_limit_bytes" }
         if retainedLimitBytes > 1 << 40 { return "settings.retained_limit_bytes" }
         if !(10 * 60 * 1_000...Self.dayMilliseconds).contains(evictionGraceMilliseconds) {
             return "settings.eviction_grace_milliseconds"

@@ -185,8 +185,19 @@ extension ClusterState {
     }
 
     private func copyCheckpoints(of key: TaskKey, to turn: inout TurnRecord) {
+        turn.clearFolded()
+        guard let folded = tables.folds[key]?.turn else {
+            let bytes = mayConversationsGrow ? ConversationLimits.checkpointBytesPerTurn : 0
+            return copyCheckpoints(of: key, to: &turn, within: bytes)
+        }
+        turn.checkpoints = []
+        if folded.hasPart, mayConversationsGrow { turn.folded = folded }
+        turn.omittedCheckpoints = folded.omittedCheckpoints &+ (turn.hasFolded ? 0 : folded.checkpoints)
+    }
+
+    func copyCheckpoints(of key: TaskKey, to turn: inout TurnRecord, within bytes: UInt64) {
         let finished = checkpoints(of: key, step: 0, after: "").filter { $0.record.details.contentCode == .value }
-        var room = mayConversationsGrow ? ConversationLimits.checkpointBytesPerTurn : 0
+        var room = bytes
         let ordered = finished.sorted { $0.record.sequence < $1.record.sequence }
         let isNote = { (view: CheckpointView) in view.name.utf8.starts(with: ConversationLimits.notePrefix.utf8) }
         var kept: [CheckpointView] = []
@@ -210,7 +221,8 @@ extension ClusterState {
     private mutating func dropCopiedCheckpoints(of conversation: inout ConversationRecord, keeping turns: Int) {
         while conversation.turnsWithCheckpoints.count > turns {
             let number = conversation.turnsWithCheckpoints.removeFirst()
-            guard var turn = self.turn(number, of: conversation), !turn.checkpoints.isEmpty else { continue }
+            guard var turn = self.turn(number, of: conversation), !turn.checkpoints.isEmpty || turn.hasFolded else { continue }
+            turn.clearFolded()
             turn.checkpoints = []
             putTurn(turn, of: &conversation)
         }

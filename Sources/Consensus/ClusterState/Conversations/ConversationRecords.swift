@@ -105,7 +105,7 @@ extension TurnRecord: PayloadBearing {
     /// Nil until its task has finished.
     public var status: TaskStatus? { UInt8(exactly: statusCode.rawValue).flatMap { TaskStatus(rawValue: $0) } }
 
-    var payloadParts: [PayloadPart] { message.parts + checkpoints.flatMap { $0.value.parts } }
+    var payloadParts: [PayloadPart] { message.parts + checkpoints.flatMap { $0.value.parts } + folded.payloadParts }
 }
 
 extension HistoryItemRecord: PayloadBearing {

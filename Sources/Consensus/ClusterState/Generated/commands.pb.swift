@@ -929,6 +929,22 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .checkpointsRestored(newValue)}
   }
 
+  public var historiesFolded: HistoriesFolded {
+    get {
+      if case .historiesFolded(let v)? = _storage._body {return v}
+      return HistoriesFolded()
+    }
+    set {_uniqueStorage()._body = .historiesFolded(newValue)}
+  }
+
+  public var historiesUnfolded: HistoriesUnfolded {
+    get {
+      if case .historiesUnfolded(let v)? = _storage._body {return v}
+      return HistoriesUnfolded()
+    }
+    set {_uniqueStorage()._body = .historiesUnfolded(newValue)}
+  }
+
   public var heldTasksDecided: HeldTasksDecided {
     get {
       if case .heldTasksDecided(let v)? = _storage._body {return v}
@@ -1212,6 +1228,8 @@ public nonisolated struct Command: @unchecked Sendable {
     case modelResponseSaved(ModelResponseSaved)
     case modelResponseTaken(ModelResponseTaken)
     case checkpointsRestored(CheckpointsRestored)
+    case historiesFolded(HistoriesFolded)
+    case historiesUnfolded(HistoriesUnfolded)
     case heldTasksDecided(HeldTasksDecided)
     case queueLimited(QueueLimited)
     case waitRequested(WaitRequested)
@@ -3128,7 +3146,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{4}O\u{1}commands_batched\0\u{3}hand_off\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{4}'histories_folded\0\u{3}histories_unfolded\0\u{4}'commands_batched\0\u{3}hand_off\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -4235,6 +4253,32 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .conversationTokensEnded(v)
           }
         }()
+        case 240: try {
+          var v: HistoriesFolded?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .historiesFolded(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .historiesFolded(v)
+          }
+        }()
+        case 241: try {
+          var v: HistoriesUnfolded?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .historiesUnfolded(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .historiesUnfolded(v)
+          }
+        }()
         case 280: try {
           var v: CommandsBatched?
           var hadOneofValue = false
@@ -4598,6 +4642,14 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .conversationTokensEnded?: try {
         guard case .conversationTokensEnded(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 201)
+      }()
+      case .historiesFolded?: try {
+        guard case .historiesFolded(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 240)
+      }()
+      case .historiesUnfolded?: try {
+        guard case .historiesUnfolded(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 241)
       }()
       case .commandsBatched?: try {
         guard case .commandsBatched(let v)? = _storage._body else { preconditionFailure() }

@@ -652,6 +652,16 @@ public nonisolated struct TurnRecord: @unchecked Sendable {
     set {_uniqueStorage()._omittedCheckpoints = newValue}
   }
 
+  /// Replaces `checkpoints` if the task was folded when it finished. Only in the state.
+  public var folded: FoldedTurn {
+    get {_storage._folded ?? FoldedTurn()}
+    set {_uniqueStorage()._folded = newValue}
+  }
+  /// Returns true if `folded` has been explicitly set.
+  public var hasFolded: Bool {_storage._folded != nil}
+  /// Clears the value of `folded`. Subsequent reads from it will return its default value.
+  public mutating func clearFolded() {_uniqueStorage()._folded = nil}
+
   public var messageKey: UInt64 {
     get {_storage._messageKey}
     set {_uniqueStorage()._messageKey = newValue}
@@ -1521,7 +1531,7 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0\u{2}(folded\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1536,6 +1546,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _changedRevision: UInt64 = 0
     var _checkpoints: [TurnCheckpoint] = []
     var _omittedCheckpoints: UInt32 = 0
+    var _folded: FoldedTurn? = nil
     var _messageKey: UInt64 = 0
     var _reportsTo: UInt64 = 0
 
@@ -1560,6 +1571,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _changedRevision = source._changedRevision
       _checkpoints = source._checkpoints
       _omittedCheckpoints = source._omittedCheckpoints
+      _folded = source._folded
       _messageKey = source._messageKey
       _reportsTo = source._reportsTo
     }
@@ -1594,6 +1606,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 12: try { try decoder.decodeSingularFixed64Field(value: &_storage._messageKey) }()
         case 13: try { try decoder.decodeSingularFixed64Field(value: &_storage._reportsTo) }()
         case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
+        case 240: try { try decoder.decodeSingularMessageField(value: &_storage._folded) }()
         default: break
         }
       }
@@ -1648,6 +1661,9 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if _storage._isPublic != false {
         try visitor.visitSingularBoolField(value: _storage._isPublic, fieldNumber: 200)
       }
+      try { if let v = _storage._folded {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 240)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1669,6 +1685,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._changedRevision != rhs_storage._changedRevision {return false}
         if _storage._checkpoints != rhs_storage._checkpoints {return false}
         if _storage._omittedCheckpoints != rhs_storage._omittedCheckpoints {return false}
+        if _storage._folded != rhs_storage._folded {return false}
         if _storage._messageKey != rhs_storage._messageKey {return false}
         if _storage._reportsTo != rhs_storage._reportsTo {return false}
         return true

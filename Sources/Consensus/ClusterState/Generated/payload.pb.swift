@@ -159,6 +159,11 @@ public nonisolated struct PayloadPart: Sendable {
 
   public var length: UInt64 = 0
 
+  /// A folded value takes only this range of the part. Both are 0 for any other (since 13).
+  public var sliceOffset: UInt32 = 0
+
+  public var sliceLength: UInt32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -333,7 +338,7 @@ nonisolated extension PayloadUpload: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension PayloadPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".PayloadPart"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}length\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}length\0\u{3}slice_offset\0\u{3}slice_length\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -343,6 +348,8 @@ nonisolated extension PayloadPart: SwiftProtobuf.Message, SwiftProtobuf._Message
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBytesField(value: &self.sha256) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.length) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.sliceOffset) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.sliceLength) }()
       default: break
       }
     }
@@ -355,12 +362,20 @@ nonisolated extension PayloadPart: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.length != 0 {
       try visitor.visitSingularUInt64Field(value: self.length, fieldNumber: 2)
     }
+    if self.sliceOffset != 0 {
+      try visitor.visitSingularUInt32Field(value: self.sliceOffset, fieldNumber: 3)
+    }
+    if self.sliceLength != 0 {
+      try visitor.visitSingularUInt32Field(value: self.sliceLength, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: PayloadPart, rhs: PayloadPart) -> Bool {
     if lhs.sha256 != rhs.sha256 {return false}
     if lhs.length != rhs.length {return false}
+    if lhs.sliceOffset != rhs.sliceOffset {return false}
+    if lhs.sliceLength != rhs.sliceLength {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

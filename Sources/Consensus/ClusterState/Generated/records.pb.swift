@@ -1104,6 +1104,48 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
   /// Clears the value of `stream`. Subsequent reads from it will return its default value.
   public mutating func clearStream() {_uniqueStorage()._stream = nil}
 
+  /// The remaining fields are used since 13. The bytes of its packs and pages, which `stored_bytes` does not include.
+  public var foldedBytes: UInt64 {
+    get {_storage._foldedBytes}
+    set {_uniqueStorage()._foldedBytes = newValue}
+  }
+
+  /// It has a row in table 47. No node and no worker has such a task.
+  public var isFolded: Bool {
+    get {_storage._isFolded}
+    set {_uniqueStorage()._isFolded = newValue}
+  }
+
+  /// Since when it has something to fold, in cluster time.
+  public var foldableSince: UInt64 {
+    get {_storage._foldableSince}
+    set {_uniqueStorage()._foldableSince = newValue}
+  }
+
+  /// The lowest `stored_bytes` since its last fold.
+  public var bytesAfterFold: UInt64 {
+    get {_storage._bytesAfterFold}
+    set {_uniqueStorage()._bytesAfterFold = newValue}
+  }
+
+  /// Its rows could not be folded while it was idle.
+  public var keepsRows: Bool {
+    get {_storage._keepsRows}
+    set {_uniqueStorage()._keepsRows = newValue}
+  }
+
+  /// A dry replay waits for its rows, or some of its pages are back already.
+  public var needsUnfold: Bool {
+    get {_storage._needsUnfold}
+    set {_uniqueStorage()._needsUnfold = newValue}
+  }
+
+  /// It was unfolded, and no node or worker has got it since.
+  public var isPrefetched: Bool {
+    get {_storage._isPrefetched}
+    set {_uniqueStorage()._isPrefetched = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2738,7 +2780,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}<awaits_turn\0\u{4}\u{14}approval_waits\0\u{4}(conversation_token\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}<awaits_turn\0\u{4}\u{14}approval_waits\0\u{4}(conversation_token\0\u{4}(folded_bytes\0\u{3}is_folded\0\u{3}foldable_since\0\u{3}bytes_after_fold\0\u{3}keeps_rows\0\u{3}needs_unfold\0\u{3}is_prefetched\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2814,6 +2856,13 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _deadlineElapsed: UInt64 = 0
     var _isRerun: Bool = false
     var _stream: StreamSummary? = nil
+    var _foldedBytes: UInt64 = 0
+    var _isFolded: Bool = false
+    var _foldableSince: UInt64 = 0
+    var _bytesAfterFold: UInt64 = 0
+    var _keepsRows: Bool = false
+    var _needsUnfold: Bool = false
+    var _isPrefetched: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2897,6 +2946,13 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _deadlineElapsed = source._deadlineElapsed
       _isRerun = source._isRerun
       _stream = source._stream
+      _foldedBytes = source._foldedBytes
+      _isFolded = source._isFolded
+      _foldableSince = source._foldableSince
+      _bytesAfterFold = source._bytesAfterFold
+      _keepsRows = source._keepsRows
+      _needsUnfold = source._needsUnfold
+      _isPrefetched = source._isPrefetched
     }
   }
 
@@ -2988,6 +3044,13 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 140: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsTurn) }()
         case 160: try { try decoder.decodeRepeatedMessageField(value: &_storage._approvalWaits) }()
         case 200: try { try decoder.decodeSingularFixed64Field(value: &_storage._conversationToken) }()
+        case 240: try { try decoder.decodeSingularUInt64Field(value: &_storage._foldedBytes) }()
+        case 241: try { try decoder.decodeSingularBoolField(value: &_storage._isFolded) }()
+        case 242: try { try decoder.decodeSingularUInt64Field(value: &_storage._foldableSince) }()
+        case 243: try { try decoder.decodeSingularUInt64Field(value: &_storage._bytesAfterFold) }()
+        case 244: try { try decoder.decodeSingularBoolField(value: &_storage._keepsRows) }()
+        case 245: try { try decoder.decodeSingularBoolField(value: &_storage._needsUnfold) }()
+        case 246: try { try decoder.decodeSingularBoolField(value: &_storage._isPrefetched) }()
         default: break
         }
       }
@@ -3219,6 +3282,27 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if _storage._conversationToken != 0 {
         try visitor.visitSingularFixed64Field(value: _storage._conversationToken, fieldNumber: 200)
       }
+      if _storage._foldedBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._foldedBytes, fieldNumber: 240)
+      }
+      if _storage._isFolded != false {
+        try visitor.visitSingularBoolField(value: _storage._isFolded, fieldNumber: 241)
+      }
+      if _storage._foldableSince != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._foldableSince, fieldNumber: 242)
+      }
+      if _storage._bytesAfterFold != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._bytesAfterFold, fieldNumber: 243)
+      }
+      if _storage._keepsRows != false {
+        try visitor.visitSingularBoolField(value: _storage._keepsRows, fieldNumber: 244)
+      }
+      if _storage._needsUnfold != false {
+        try visitor.visitSingularBoolField(value: _storage._needsUnfold, fieldNumber: 245)
+      }
+      if _storage._isPrefetched != false {
+        try visitor.visitSingularBoolField(value: _storage._isPrefetched, fieldNumber: 246)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3301,6 +3385,13 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._deadlineElapsed != rhs_storage._deadlineElapsed {return false}
         if _storage._isRerun != rhs_storage._isRerun {return false}
         if _storage._stream != rhs_storage._stream {return false}
+        if _storage._foldedBytes != rhs_storage._foldedBytes {return false}
+        if _storage._isFolded != rhs_storage._isFolded {return false}
+        if _storage._foldableSince != rhs_storage._foldableSince {return false}
+        if _storage._bytesAfterFold != rhs_storage._bytesAfterFold {return false}
+        if _storage._keepsRows != rhs_storage._keepsRows {return false}
+        if _storage._needsUnfold != rhs_storage._needsUnfold {return false}
+        if _storage._isPrefetched != rhs_storage._isPrefetched {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -108,12 +108,23 @@ public nonisolated struct StreamRecord: Sendable {
   /// Clears the value of `part`. Subsequent reads from it will return its default value.
   public mutating func clearPart() {self._part = nil}
 
+  /// Replaces the lines of a full chunk. Only in the state (since 13).
+  public var foldedLines: PayloadPart {
+    get {_foldedLines ?? PayloadPart()}
+    set {_foldedLines = newValue}
+  }
+  /// Returns true if `foldedLines` has been explicitly set.
+  public var hasFoldedLines: Bool {self._foldedLines != nil}
+  /// Clears the value of `foldedLines`. Subsequent reads from it will return its default value.
+  public mutating func clearFoldedLines() {self._foldedLines = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _chunk: StreamChunk? = nil
   fileprivate var _part: StreamPart? = nil
+  fileprivate var _foldedLines: PayloadPart? = nil
 }
 
 /// Consecutive entries. The newest chunk is the stream's head.
@@ -314,7 +325,7 @@ nonisolated extension StreamWrite: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension StreamRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StreamRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}part\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chunk\0\u{1}part\0\u{4}n\u{3}folded_lines\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -324,6 +335,7 @@ nonisolated extension StreamRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._chunk) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._part) }()
+      case 240: try { try decoder.decodeSingularMessageField(value: &self._foldedLines) }()
       default: break
       }
     }
@@ -340,12 +352,16 @@ nonisolated extension StreamRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try { if let v = self._part {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    try { if let v = self._foldedLines {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 240)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: StreamRecord, rhs: StreamRecord) -> Bool {
     if lhs._chunk != rhs._chunk {return false}
     if lhs._part != rhs._part {return false}
+    if lhs._foldedLines != rhs._foldedLines {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -373,6 +373,12 @@ public nonisolated struct JobRecord: @unchecked Sendable {
     set {_uniqueStorage()._isTurn = newValue}
   }
 
+  /// It cannot be claimed until its task is unfolded.
+  public var awaitsHistory: Bool {
+    get {_storage._awaitsHistory}
+    set {_uniqueStorage()._awaitsHistory = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1267,7 +1273,7 @@ nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0\u{4}\u{4}offered_at\0\u{3}offered_elapsed_offset\0\u{4}x\u{1}is_turn\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0\u{4}\u{4}offered_at\0\u{3}offered_elapsed_offset\0\u{4}x\u{1}is_turn\0\u{4}d\u{1}awaits_history\0")
 
   fileprivate class _StorageClass {
     var _step: UInt32 = 0
@@ -1288,6 +1294,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _offeredAt: UInt64 = 0
     var _offeredElapsedOffset: UInt64 = 0
     var _isTurn: Bool = false
+    var _awaitsHistory: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1316,6 +1323,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _offeredAt = source._offeredAt
       _offeredElapsedOffset = source._offeredElapsedOffset
       _isTurn = source._isTurn
+      _awaitsHistory = source._awaitsHistory
     }
   }
 
@@ -1352,6 +1360,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 19: try { try decoder.decodeSingularUInt64Field(value: &_storage._offeredAt) }()
         case 20: try { try decoder.decodeSingularFixed64Field(value: &_storage._offeredElapsedOffset) }()
         case 140: try { try decoder.decodeSingularBoolField(value: &_storage._isTurn) }()
+        case 240: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsHistory) }()
         default: break
         }
       }
@@ -1418,6 +1427,9 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if _storage._isTurn != false {
         try visitor.visitSingularBoolField(value: _storage._isTurn, fieldNumber: 140)
       }
+      if _storage._awaitsHistory != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsHistory, fieldNumber: 240)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1445,6 +1457,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._offeredAt != rhs_storage._offeredAt {return false}
         if _storage._offeredElapsedOffset != rhs_storage._offeredElapsedOffset {return false}
         if _storage._isTurn != rhs_storage._isTurn {return false}
+        if _storage._awaitsHistory != rhs_storage._awaitsHistory {return false}
         return true
       }
       if !storagesAreEqual {return false}

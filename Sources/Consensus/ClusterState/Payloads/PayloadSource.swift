@@ -8,6 +8,8 @@ public protocol PayloadSource: AnyObject, Sendable {
     ///
     /// - Throws: `gone`, `unreadable`.
     func read(_ digest: StateHash) throws(PayloadError) -> [UInt8]
+    /// Like `read`, for a payload whose other slices are likely to be read next.
+    func readPack(_ digest: StateHash) throws(PayloadError) -> [UInt8]
     /// Runs `body` where it may wait for a disk.
     func perform(_ body: @escaping @Sendable () -> Void)
     /// A source of what is here now, whatever this one drops later.
@@ -15,6 +17,8 @@ public protocol PayloadSource: AnyObject, Sendable {
 }
 
 extension PayloadSource {
+    public func readPack(_ digest: StateHash) throws(PayloadError) -> [UInt8] { try read(digest) }
+
     /// For a source that drops nothing.
     public func pinned() -> any PayloadSource { self }
 }
@@ -54,21 +58,29 @@ extension ClusterState {
     /// The payload with its bytes in it, as a command brings it.
     public func inlined(_ payload: Payload, within reach: PayloadReach = .disk) throws(PayloadError) -> Payload {
         guard case .reference(let reference) = payload.content else { return payload }
-        guard let payloadSource else { throw .notInline }
+        guard payloadSource != nil else { throw .notInline }
         var bytes = Data()
-        for part in reference.parts {
-            guard let digest = part.digest else { preconditionFailure("records in the state name digests") }
-            switch reach {
-            case .disk: bytes.append(contentsOf: try payloadSource.read(digest))
-            case .memory:
-                guard let resident = payloadSource.resident(digest) else { throw .notResident }
-                bytes.append(contentsOf: resident)
-            }
-        }
+        for part in reference.parts { bytes.append(contentsOf: try content(of: part, within: reach)) }
         guard UInt64(bytes.count) == reference.storedLength else { throw .damaged }
         var whole = payload
         whole.inline = bytes
         return whole
+    }
+
+    func content(of part: PayloadPart, within reach: PayloadReach = .disk) throws(PayloadError) -> ArraySlice<UInt8> {
+        guard let payloadSource else { throw .notInline }
+        guard let digest = part.digest else { preconditionFailure("records in the state name digests") }
+        let bytes: [UInt8]
+        switch reach {
+        case .disk where part.foldedBytes > 0 && part.foldedBytes < part.length:
+            bytes = try payloadSource.readPack(digest)
+        case .disk: bytes = try payloadSource.read(digest)
+        case .memory:
+            guard let resident = payloadSource.resident(digest) else { throw .notResident }
+            bytes = resident
+        }
+        guard let content = part.content(in: bytes) else { throw .damaged }
+        return content
     }
 
     /// The spec with the bytes of all its payloads in it, as a command brings it. Blocks on the disk.
@@ -97,6 +109,19 @@ extension ClusterState {
         return await withCheckedContinuation { continuation in
             payloadSource.perform { continuation.resume(returning: body(self)) }
         }
+    }
+
+    /// Like `reading`, for work that is too long for the caller's thread even if its payloads are in memory.
+    public func onPayloadThread<Value: Sendable>(
+        _ body: @escaping @Sendable (ClusterState) throws(PayloadError) -> Value
+    ) async throws(PayloadError) -> Value {
+        guard let payloadSource else { return try body(self) }
+        let result: Result<Value, PayloadError> = await withCheckedContinuation { continuation in
+            payloadSource.perform {
+                continuation.resume(returning: Result { () throws(PayloadError) in try body(self) })
+            }
+        }
+        return try result.get()
     }
 
     /// Every part that lies beside the state, with its length, in the order of the digests: what a snapshot needs.

@@ -33,7 +33,7 @@ extension ClusterState {
         let replays = indexes.replays.classes(in: key)
         guard mayStartWork, !isThrottled(key) else { return replays }
         let classes = indexes.jobs.classes(in: key)
-        guard areLeasesLimited else { return replays + classes }
+        guard areLeasesLimited || isBrakePossible else { return replays + classes }
         return replays
             + classes.filter { indexes.jobs.turn(after: "", among: [$0.jobClass], mayLease: mayLease) != nil }
     }

@@ -14,6 +14,7 @@ extension ClusterState {
     /// The encoded `ResumePart`s of a resumable task. Blocks on the disk: see `reading`.
     /// - Returns: nil if the result of a step is too large for one command.
     public func resumeParts(of task: TaskView) throws(PayloadError) -> [[UInt8]]? {
+        if isFolded(task.key) { return try withHistory(of: task.key).resumeParts(of: task) }
         var head = ResumePart()
         head.head.runAttempt = task.record.runAttempt
         head.head.lastSequence = task.record.lastSequence
@@ -52,7 +53,7 @@ extension ClusterState {
                 rows.append(.with { $0.checkpoints = [row] })
             }
         }
-        let parts = Self.packed(rows + streamResumeRows(of: task.key))
+        let parts = try Self.packed(rows + streamResumeRows(of: task.key))
         return parts.allSatisfy { $0.count + Self.resumeCommandBytes <= limits.commandBytes } ? parts : nil
     }
 

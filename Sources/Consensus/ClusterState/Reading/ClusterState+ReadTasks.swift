@@ -132,7 +132,7 @@ extension ClusterState {
         var bytes: UInt64 = 0
         for entry in indexes.outbox {
             guard items.count < limit else { break }
-            bytes += tables.tasks[entry.task]?.storedBytes ?? 0
+            bytes += tables.tasks[entry.task].map { $0.storedBytes + ($0.status.isTerminal ? $0.foldedBytes : 0) } ?? 0
             if bytes > byteLimit && !items.isEmpty { break }
             items.append(OutboxItem(key: entry.task, revision: Revision(rawValue: entry.revision)))
         }

@@ -37,6 +37,7 @@ extension ClusterState {
         }
         count(indexes.jobs.runningCounts, as: \.running)
         count(indexes.jobs.waitingCounts, as: \.queued)
+        count(indexes.jobs.foldedCounts, as: \.queued)
         return counts
     }
 

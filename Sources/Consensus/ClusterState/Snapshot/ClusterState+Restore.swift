@@ -131,7 +131,12 @@ extension ClusterState {
             indexes.queueChanged(key, from: nil, to: record)
             return true
         case .models: return tables.models.restore(key: key, record: record) != nil
-        case .streams: return tables.streams.restore(key: key, record: record) != nil
+        case .streams:
+            guard let (_, record) = tables.streams.restore(key: key, record: record) else { return false }
+            return restorePayloads(of: record)
+        case .folds:
+            guard let (_, record) = tables.folds.restore(key: key, record: record) else { return false }
+            return !record.pages.isEmpty && restorePayloads(of: record)
         case .instructions: return tables.instructions.restore(key: key, record: record) != nil
         case .conversationTokens:
             guard let (key, record) = tables.conversationTokens.restore(key: key, record: record),
@@ -232,6 +237,13 @@ extension ClusterState {
             var sums = checkpoints[key.task] ?? TaskRecord()
             sums.count(row.record, at: key)
             checkpoints.updateValue(sums, forKey: key.task)
+        }
+        if tables.folds.count != indexes.folds.foldedTasks { return .folds }
+        for (key, row) in tables.folds.rows {
+            guard let task = tables.tasks[key], task.isFolded, !task.isRunning else { return .folds }
+            var sums = checkpoints[key] ?? TaskRecord()
+            for page in row.record.pages { sums.count(page) }
+            checkpoints.updateValue(sums, forKey: key)
         }
         for (key, sums) in checkpoints where tables.tasks[key]?.hasCounts(of: sums) != true { return .checkpoints }
         for (key, _) in tables.results.rows where !tables.tasks.rows.contains(key) { return .results }

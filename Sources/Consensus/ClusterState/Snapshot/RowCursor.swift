@@ -58,6 +58,7 @@ struct RowCursor: Sendable {
         case .revocations: append(tables.revocations, to: &bytes, limit)
         case .queues: append(tables.queues, to: &bytes, limit)
         case .streams: append(tables.streams, to: &bytes, limit)
+        case .folds: append(tables.folds, to: &bytes, limit)
         case .instructions: append(tables.instructions, to: &bytes, limit)
         case .replays: append(tables.replays, to: &bytes, limit)
         case .conversationTokens: append(tables.conversationTokens, to: &bytes, limit)

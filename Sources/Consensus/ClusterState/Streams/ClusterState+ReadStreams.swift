@@ -6,17 +6,42 @@ extension ClusterState {
     public func streamEnd(of key: TaskKey) -> UInt64 { tables.streams[StreamKey(key, .head)]?.chunk.endOffset ?? 0 }
 
     /// The chunks that end after an offset, up to the one that takes them past `bytes`.
-    public func streamChunks(of key: TaskKey, from offset: UInt64, bytes: Int) -> [StreamChunk] {
+    /// - Parameter reach: with `disk`, it blocks on the disk if the chunks are folded.
+    public func streamChunks(
+        of key: TaskKey, from offset: UInt64, bytes: Int, within reach: PayloadReach = .disk
+    ) throws(PayloadError) -> [StreamChunk] {
         guard let head = tables.streams[StreamKey(key, .head)]?.chunk, offset < head.endOffset else { return [] }
         guard offset < head.firstOffset else { return [head] }
+        if isFolded(key) {
+            guard reach == .disk else { throw .notResident }
+            return try withHistory(of: key).streamChunks(of: key, from: offset, bytes: bytes)
+        }
         var chunks: [StreamChunk] = []
         var bytesLeft = bytes
         for (place, row) in streamRows(from: StreamKey(key, .chunk, number: offset + 1)) {
             guard !place.isPart, bytesLeft > 0 else { break }
-            chunks.append(row.record.chunk)
-            bytesLeft -= row.byteCount
+            chunks.append(try inlined(row.record, within: reach).chunk)
+            bytesLeft -= row.byteCount + Int(row.record.foldedLines.sliceLength)
         }
         return chunks
+    }
+
+    /// `streamChunks` for a caller that must not block.
+    public func loadStreamChunks(of key: TaskKey, from offset: UInt64, bytes: Int) async throws(PayloadError)
+        -> [StreamChunk]
+    {
+        if let chunks = try? streamChunks(of: key, from: offset, bytes: bytes, within: .memory) { return chunks }
+        return try await onPayloadThread { state throws(PayloadError) in
+            try state.streamChunks(of: key, from: offset, bytes: bytes)
+        }
+    }
+
+    private func inlined(_ row: StreamRecord, within reach: PayloadReach) throws(PayloadError) -> StreamRecord {
+        guard row.hasFoldedLines else { return row }
+        var whole = row
+        whole.chunk.lines = Data(try content(of: row.foldedLines, within: reach))
+        whole.clearFoldedLines()
+        return whole
     }
 
     public func streamPart(_ name: String, ofStep step: UInt32, of key: TaskKey) -> StreamPart? {
@@ -50,15 +75,12 @@ extension ClusterState {
     }
 
     /// One part for each row.
-    func streamResumeRows(of key: TaskKey) -> [ResumePart] {
-        streamRows(from: StreamKey(key, .chunk)).map { place, row in
-            var suffix: [UInt8] = []
-            place.appendSuffix(to: &suffix)
-            var stored = ResumeStreamRow()
-            stored.key = Data(suffix)
-            stored.record = row.record
-            return .with { $0.streamRows = [stored] }
+    func streamResumeRows(of key: TaskKey) throws(PayloadError) -> [ResumePart] {
+        var parts: [ResumePart] = []
+        for (place, row) in streamRows(from: StreamKey(key, .chunk)) {
+            parts.append(ResumePart(try inlined(row.record, within: .disk), at: place))
         }
+        return parts
     }
 
     /// Whether every row belongs to a task whose record counts it.
@@ -70,5 +92,17 @@ extension ClusterState {
             summaries.updateValue(summary, forKey: place.task)
         }
         return summaries.allSatisfy { tables.tasks[$0.key]?.stream == $0.value }
+    }
+}
+
+extension ResumePart {
+    init(_ row: StreamRecord, at place: StreamKey) {
+        var suffix: [UInt8] = []
+        place.appendSuffix(to: &suffix)
+        var stored = ResumeStreamRow()
+        stored.key = Data(suffix)
+        stored.record = row
+        self.init()
+        streamRows = [stored]
     }
 }

@@ -74,7 +74,7 @@ extension ClusterState {
             rest = rest.dropFirst(some.count)
             head.chunk.append(some, part: part.id, step: place.number)
             guard head.chunk.lines.count >= StreamLimits.chunkBytes else { continue }
-            let isTight = indexes.pinnedBytes > settings.admissionLimitBytes
+            let isTight = !foldsHistories && indexes.pinnedBytes > settings.admissionLimitBytes
             trimStream(
                 of: key, &record, to: isTight ? StreamLimits.bytesPerTaskUnderPressure : StreamLimits.bytesPerTask)
             putStreamRow(head, at: StreamKey(key, .chunk, number: head.chunk.endOffset), of: &record)
@@ -134,21 +134,28 @@ extension ClusterState {
         }
     }
 
-    private mutating func putStreamRow(_ row: StreamRecord, at place: StreamKey, of record: inout TaskRecord) {
+    mutating func putStreamRow(_ row: StreamRecord, at place: StreamKey, of record: inout TaskRecord) {
         let old = tables.streams[place]
         tables.streams.put(row, at: place, &entry.changes)
         if let old {
-            guard place.charge(for: old) != place.charge(for: row) else { return }
-            record.stream.uncount(old, at: place)
-            record.storedBytes -= place.charge(for: old)
+            guard place.kind == .chunk || place.charge(for: old) != place.charge(for: row) else { return }
+            uncount(old, at: place, of: &record)
         }
         record.stream.count(row, at: place)
-        record.storedBytes += place.charge(for: row)
+        record.storedBytes += place.charge(for: row) - row.foldedLines.foldedBytes
+        record.foldedBytes += row.foldedLines.foldedBytes
+        indexes.payloadsChanged(from: [], to: row.payloadParts)
     }
 
-    private mutating func removeStreamRow(_ place: StreamKey, of record: inout TaskRecord) {
+    mutating func removeStreamRow(_ place: StreamKey, of record: inout TaskRecord) {
         guard let old = tables.streams.remove(place, &entry.changes)?.record else { return }
-        record.stream.uncount(old, at: place)
-        record.storedBytes -= place.charge(for: old)
+        uncount(old, at: place, of: &record)
+    }
+
+    private mutating func uncount(_ row: StreamRecord, at place: StreamKey, of record: inout TaskRecord) {
+        record.stream.uncount(row, at: place)
+        record.storedBytes -= place.charge(for: row) - row.foldedLines.foldedBytes
+        record.foldedBytes -= row.foldedLines.foldedBytes
+        indexes.payloadsChanged(from: row.payloadParts, to: [])
     }
 }

@@ -64,7 +64,7 @@ struct StreamKey: TableKey {
     func charge(for row: StreamRecord) -> UInt64 {
         let content: Int =
             switch kind {
-            case .chunk: row.chunk.lines.count
+            case .chunk: row.chunk.lines.count + Int(row.foldedLines.sliceLength)
             case .head: StreamLimits.chunkBytes
             case .openPart, .keptPart:
                 row.part.checkpoints.reduce(name.count + row.part.note.utf8.count) { $0 + $1.utf8.count }

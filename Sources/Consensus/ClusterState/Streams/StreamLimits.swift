@@ -12,6 +12,6 @@ public enum StreamLimits {
     static let chunkBytes = 1 << 10
     /// A longer stream loses its oldest chunks.
     static let bytesPerTask: UInt64 = 8 << 20
-    /// The same while the cluster is short of memory.
+    /// The same while the cluster is short of memory, for a stream that cannot be folded.
     static let bytesPerTaskUnderPressure: UInt64 = 128 << 10
 }

@@ -22,6 +22,7 @@ struct Indexes: Sendable {
     private(set) var keptBudgets = OrderedSet<Due<TaskKey>>()
     private(set) var bindings = BindingIndex()
     private(set) var waits = WaitIndex()
+    private(set) var folds = FoldIndex()
     var sources = SourceIndex()
     var conversationTokens = ConversationTokenIndex()
     var conversations = ConversationIndex()
@@ -85,6 +86,7 @@ struct Indexes: Sendable {
         moveToWorkers(key, from: old, to: new)
         jobs.taskChanged(key, from: old?.jobs ?? [], to: new?.jobs ?? [])
         waits.taskChanged(key, from: old, to: new)
+        folds.taskChanged(key, from: old, to: new)
         bindings.taskChanged(key, from: old, to: new)
         if old?.isRestoring == true { restoring.remove(key) }
         if new?.isRestoring == true { restoring.insert(key) }
@@ -180,7 +182,7 @@ struct Indexes: Sendable {
     func queuedCount(ofPriority priority: UInt32) -> Int { queuedCounts[priority] }
 
     private static func queueKey(of record: TaskRecord, _ key: TaskKey) -> QueueKey? {
-        record.isRunnable && record.routeCode == .node ? place(of: record, key) : nil
+        record.isRunnable && record.routeCode == .node && !record.isFolded ? place(of: record, key) : nil
     }
 
     private static func place(of record: TaskRecord, _ key: TaskKey) -> QueueKey {
@@ -230,7 +232,7 @@ struct Indexes: Sendable {
         if !record.isProjected { Self.add(record.storedBytes, to: &outboxBytes, sign) }
         let cost = record.storedBytes + Self.taskOverheadBytes
         if record.isRetained {
-            Self.add(cost, to: &retainedBytes, sign)
+            Self.add(cost + record.foldedBytes, to: &retainedBytes, sign)
         } else {
             Self.add(cost, to: &pinnedBytes, sign)
             if record.status.isTerminal { Self.add(cost, to: &finishedBytes, sign) }

@@ -40,6 +40,8 @@ struct JobIndex: Sendable {
     private(set) var waiting = OrderedSet<Place>()
     private var turns = OrderedSet<Turn>()
     private(set) var waitingCounts = OrderedMap<JobClass, Int>()
+    /// The jobs that wait for their history. No claim finds them.
+    private(set) var foldedCounts = OrderedMap<JobClass, Int>()
     private(set) var runningCounts = OrderedMap<JobClass, Int>()
     private(set) var leases = OrderedMap<StateHash, Place>()
     /// By tenant and queue.
@@ -63,10 +65,14 @@ struct JobIndex: Sendable {
             count.delayed += sign
         } else {
             count.waiting += sign
-            if sign > 0 { waiting.insert(place) } else { waiting.remove(place) }
-            let turn = Turn(user: UserKey(job.user), place: place)
-            if sign > 0 { turns.insert(turn) } else { turns.remove(turn) }
-            waitingCounts.add(sign, to: jobClass)
+            if job.awaitsHistory {
+                foldedCounts.add(sign, to: jobClass)
+            } else {
+                if sign > 0 { waiting.insert(place) } else { waiting.remove(place) }
+                let turn = Turn(user: UserKey(job.user), place: place)
+                if sign > 0 { turns.insert(turn) } else { turns.remove(turn) }
+                waitingCounts.add(sign, to: jobClass)
+            }
             let arrival = Arrival(queue: jobClass.queue, clusterTime: job.offeredAt, elapsed: job.offeredElapsed)
             arrivals.add(sign, to: arrival)
         }
@@ -135,7 +141,7 @@ extension JobRecord {
         step == other.step && dueAt == other.dueAt && resumeAt == other.resumeAt
             && offeredAt == other.offeredAt && offeredElapsed == other.offeredElapsed
             && needsProtocolTwo == other.needsProtocolTwo && leaseID == other.leaseID && Bytes.equal(queue, other.queue)
-            && Bytes.equal(agent, other.agent) && Bytes.equal(user, other.user)
+            && Bytes.equal(agent, other.agent) && Bytes.equal(user, other.user) && awaitsHistory == other.awaitsHistory
             && kindCode == other.kindCode && Bytes.equal(version, other.version)
     }
 }

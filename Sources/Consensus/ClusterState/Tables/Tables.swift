@@ -36,6 +36,7 @@ struct Tables: Sendable {
     var revocations = Table<BytesKey, Row<RevocationRecord>>(.revocations)
     var queues = Table<BytesKey, Row<QueueRecord>>(.queues)
     var streams = Table<StreamKey, Row<StreamRecord>>(.streams)
+    var folds = Table<TaskKey, PackedRow<FoldRecord>>(.folds)
     var instructions = Table<BytesKey, Row<Instructions>>(.instructions)
     var replays = Table<NumberKey, Row<ReplayRecord>>(.replays)
     var budgets = Table<TaskKey, Row<BudgetRecord>>(.budgets)
@@ -63,7 +64,7 @@ extension Tables {
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
             "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
             "queues": queues.count, "streams": streams.count, "instructions": instructions.count,
-            "conversation_tokens": conversationTokens.count,
+            "conversation_tokens": conversationTokens.count, "folds": folds.count,
             "replays": replays.count, "budgets": budgets.count, "conversations": conversations.count,
             "turns": turns.count, "history_items": historyItems.count,
             "conversation_archive": conversationArchive.count, "conversation_buckets": conversationBuckets.count,

@@ -148,6 +148,8 @@ public final class PayloadStore: Sendable {
         state.withLock { state in manifest.entries.count { state.places[$0.id]?.entry != $0 } }
     }
 
+    public var residentBytes: Int { state.withLock { $0.residentBytes } }
+
     /// For metrics.
     public struct Statistics: Equatable, Sendable {
         public var segments = 0
@@ -333,7 +335,9 @@ struct Rewriting {
         var left = limits.rewrittenBytes
         var count = candidates.count
         for (segment, bytes) in candidates {
-            guard bytes * 2 < segment.payloadBytes || count >= limits.segmentCount, bytes <= left else { continue }
+            // Rewriting a segment that is more than half full would not lower their number.
+            let isMerged = count >= limits.segmentCount && bytes * 2 <= limits.segmentBytes
+            guard bytes * 2 < segment.payloadBytes || isMerged, bytes <= left else { continue }
             left -= bytes
             count -= 1
             sequences.insert(segment.sequence)

@@ -160,10 +160,9 @@ final class ClusterMachine: ReplicatedStateMachine {
     }
 
     /// For a machine that was made with the state of a backup, and does not run.
-    func refound(_ refounding: Refounding, payloads: [BroughtPayload], term: Term, folder: Incarnation) {
+    func refound(_ refounding: Refounding, term: Term, folder: Incarnation) {
         var state = state
         refounding.apply(to: &state, term: term, folder: folder, tenant: Cluster.defaultTenant)
-        keep(payloads)
         replaceState(by: state)
     }
 

@@ -1,4 +1,5 @@
 import ClusterState
+import Synchronization
 import Threads
 import WriteAheadLog
 
@@ -7,6 +8,7 @@ final class NodePayloads: PayloadSource {
     /// Each caller waits for its read, so the callers bound the queue.
     private static let threads = BlockingThreads(name: "amas-payloads", threads: 4, waiting: .max)
     private let store: PayloadStore
+    private let packs: Mutex<PackCache> = Mutex(PackCache())
 
     init(_ store: PayloadStore) {
         self.store = store
@@ -16,7 +18,14 @@ final class NodePayloads: PayloadSource {
         store.put(Self.id(payload.digest), payload.bytes)
     }
 
-    func resident(_ digest: StateHash) -> [UInt8]? { store.resident(Self.id(digest)) }
+    func resident(_ digest: StateHash) -> [UInt8]? { store.resident(Self.id(digest)) ?? packs.withLock { $0[digest] } }
+
+    func readPack(_ digest: StateHash) throws(PayloadError) -> [UInt8] {
+        if let pack = resident(digest) { return pack }
+        let pack = try read(digest)
+        packs.withLock { $0.insert(pack, for: digest) }
+        return pack
+    }
 
     func read(_ digest: StateHash) throws(PayloadError) -> [UInt8] {
         do throws(PayloadStoreError) {

@@ -2,6 +2,7 @@ public import ClusterState
 import Raft
 public import RaftServer
 import SwiftProtobuf
+import WriteAheadLog
 
 extension QuorumRecovery {
     private static let outcomeBytesPerCommand = 800_000
@@ -18,15 +19,16 @@ extension QuorumRecovery {
     }
 
     /// Makes a new data folder of a backup. Durable on return. Blocks.
-    /// - Parameter payloads: all that the state names.
+    /// - Parameter nextPayloads: returns some of the payloads that the state names, and nil after the last.
     public static func restore(
-        _ configuration: RaftServerConfiguration, from backup: ClusterState, payloads: [BroughtPayload],
-        by refounding: Refounding
+        _ configuration: RaftServerConfiguration, from backup: ClusterState, by refounding: Refounding,
+        nextPayloads: () throws -> [BroughtPayload]?
     ) throws(ServerStartError) {
         let machine = ClusterMachine(observers: Observers(), initial: backup)
-        try restore(configuration, machine: machine, after: LogPosition(index: backup.index, term: backup.term)) {
-            machine.refound(refounding, payloads: payloads, term: $0, folder: $1)
-        }
+        try restore(
+            configuration, machine: machine, after: LogPosition(index: backup.index, term: backup.term),
+            nextPayloads: { try nextPayloads()?.map { (NodePayloads.id($0.digest), $0.bytes) } },
+            refound: { machine.refound(refounding, term: $0, folder: $1) })
     }
 
     /// Makes the node the only member of a new generation of the cluster: what clients saw of the old one is not mistaken for

@@ -81,6 +81,7 @@ extension LeasedStep {
         let outcome = try await propose(.checkpointSaved(command), act: auditEvent(of: command))
         guard outcome == .done(count: 1) else { return false }
         stored.increment()
+        await cluster.brake(job.record.user)
         return true
     }
 

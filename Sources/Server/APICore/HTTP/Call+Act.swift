@@ -78,7 +78,7 @@ extension Command.OneOf_Body {
             .generationRaised, .timersDue, .taskStarted, .taskParked, .stepStarted, .stepCompleted, .resultChunk,
             .taskFinished, .cancelAcknowledged, .usageReported, .effectIntended, .effectDone, .persisted,
             .projectionRewound, .probeEnded, .keyLimited, .keyDisabled, .spendingReported, .membersFounded, .userPut,
-            .modelResponseSaved, .modelResponseTaken,
+            .modelResponseSaved, .modelResponseTaken, .historiesFolded, .historiesUnfolded,
             .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned,
             .retentionAdvanced, .tasksExpired, .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved,
             .approvalRequested, .budgetReserved, .streamsWritten, .checkpointsRestored, .heldTasksDecided:

@@ -127,7 +127,9 @@ package struct ConversationReader: RequestHandler {
             let end = all.last.map { UInt64($0.number) } ?? numbers.upperBound
             let page = try await turns(of: found, from: numbers.lowerBound, before: end, limit: numbers.count)
             guard !page.isEmpty else { return all.reversed().filter { $0.status != nil } }
-            all += page
+            for turn in page {
+                all.append(try await Problem.reporting { try await found.state.loadCheckpoints(of: turn) })
+            }
         }
     }
 

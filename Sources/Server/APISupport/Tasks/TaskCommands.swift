@@ -41,6 +41,13 @@ package struct TaskCommands: RequestHandler {
 
     /// Names the caller's share if that is why admission has refused.
     func explained(_ problem: Problem, to call: Call) -> Problem {
+        if problem.code == .overloaded, cluster.state.exceedsHistoryShare(call.caller.name) {
+            var problem = problem
+            problem.detail =
+                "the checkpoints and streams of \(call.caller.name)'s unfinished tasks have used up their share of "
+                + "history_limit_bytes; wait for some tasks, cancel them, or raise the limit"
+            return problem
+        }
         guard problem.code == .overloaded, cluster.state.exceedsShare(call.caller.name) else { return problem }
         var problem = problem
         problem.detail =
@@ -60,6 +67,10 @@ package struct TaskCommands: RequestHandler {
     /// If the outcome is unknown because this node was paused or declared dead, a command with an idempotency key is
     /// proposed once more. The second outcome is then that of the first proposal.
     package func propose(_ body: Command.OneOf_Body, _ call: Call) async throws(Problem) -> Decision {
+        if case .executeTask(let command) = body, let key = TaskKey(tenant: call.tenant, id: command.taskID) {
+            // If this fails, apply rejects the command with a request to retry.
+            try? await cluster.unfoldIfFinished(key)
+        }
         var outcome = await attempt(body, call)
         // A failure of the second proposal does not reveal the outcome of the first.
         if outcome.isUnknown, try idempotency(call) != nil, case .outcome(let second) = await attempt(body, call) {

@@ -60,6 +60,9 @@ struct ClusterSetting: Sendable {
         .init(
             "admission_limit_tasks", .long(\.admissionLimitTasks),
             "Admission limit: tasks not yet written to PostgreSQL."),
+        .init(
+            "history_limit_bytes", .long(\.resolvedHistoryLimitBytes),
+            "Disk budget of each node for the checkpoints and streams of unfinished tasks."),
         .init("retained_limit_bytes", .long(\.retainedLimitBytes), "Maximum bytes of finished tasks kept in memory."),
         .init(
             "eviction_grace_milliseconds", .long(\.evictionGraceMilliseconds),

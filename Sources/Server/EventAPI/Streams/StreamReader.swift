@@ -99,9 +99,14 @@ struct StreamReader: RequestHandler {
         guard !task.record.hasRestore else { return page }
         page.steps = task.spec.steps.map(\.id)
         page.enter(run: task.record.runAttempt, of: state)
-        page.fill(
-            from: state.streamChunks(of: key, from: page.cursor.offset, bytes: Self.pageBytes),
-            end: state.streamEnd(of: key), status: task.status)
+        do throws(PayloadError) {
+            let chunks = try await state.loadStreamChunks(of: key, from: page.cursor.offset, bytes: Self.pageBytes)
+            page.fill(from: chunks, end: state.streamEnd(of: key), status: task.status)
+        } catch .gone where cluster.state.revision > state.revision {
+            return try await read(key, from: cursor, in: cluster.state)
+        } catch {
+            throw Problem(error)
+        }
         return page
     }
 

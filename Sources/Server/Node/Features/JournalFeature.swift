@@ -19,12 +19,17 @@ struct JournalSettings: SettingGroup {
             key: "journal.resume_days", kind: .integer(14...3_650), standard: "\(JournalPolicy().resumeDays)",
             meaning: "How long PostgreSQL keeps the unredacted checkpoints of a failed task, so that it can be resumed."
         ),
+        Setting(
+            key: "journal.fold_after_seconds", kind: .integer(0...3_600), standard: "20",
+            meaning: "How long a waiting task keeps its checkpoints and stream in memory before they move to disk."),
     ]
 
+    let foldDelay: Duration
     private(set) var policy = JournalPolicy()
     private(set) var streamsDrafts = false
 
     init(_ reader: inout SettingReader, files: SettingFiles) {
+        foldDelay = .seconds(reader.integer("journal.fold_after_seconds") as Int)
         policy.recordsPrompts = reader.flag("journal.record_prompts")
         streamsDrafts = reader.flag("journal.stream_drafts") || policy.recordsPrompts
         reader.show("journal.stream_drafts", as: "\(streamsDrafts)")
@@ -50,7 +55,8 @@ struct JournalFeature: NodeFeature {
         let restorer = journal.store.map {
             CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)
         }
-        duties = (restorer?.duties ?? []) + Self.conversationDuties(on: node, api: api)
+        let folder = HistoryFolder(cluster: node.cluster, delay: settings.foldDelay, registry: node.registry)
+        duties = (restorer?.duties ?? []) + folder.duties + Self.conversationDuties(on: node, api: api)
         services = [BackgroundService(from: .beforeListening, journal.run)]
     }
 

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import ClusterState
 import JSON
 package import Orchestration
@@ -41,6 +42,7 @@ package struct JournalReader: Sendable {
     )
         async throws(Problem) -> Page
     {
+        let state = try await Problem.reporting { try await state.loadHistory(of: key) }
         let buffered = recorder.buffered(of: key)
         let stored = await read(in: state) { store, identity throws(StorageError) in
             try await store.entries(query, of: key, in: identity)

@@ -24,7 +24,8 @@ extension TaskRoutes {
         let percent = percent(document, state.task(key), tick)
         let elapsed = elapsedMilliseconds(document)
         let awaited = await openApprovals(of: key, in: state, call)
-        let checkpoints = document.plan.indices.map { state.checkpoints(of: key, step: UInt32($0)) }
+        let history = try await Problem.reporting { try await state.loadHistory(of: key) }
+        let checkpoints = document.plan.indices.map { history.checkpoints(of: key, step: UInt32($0)) }
         let waits = checkpoints.joined().filter {
             $0.record.details.contentCode == .pending && !document.status.isTerminal
         }

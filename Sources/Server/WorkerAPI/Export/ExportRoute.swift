@@ -64,7 +64,12 @@ package struct ExportRoute: RouteGroup, RequestHandler {
         if let record = live.task(key)?.record {
             if record.isRestoring { throw .restoring }
             if record.status.isTerminal, !record.isResumable { return nil }
-            if !record.hasRestore { return live }
+            if !record.hasRestore {
+                // A fold can replace the task's payloads while a slow client reads the export.
+                var pinned = live
+                pinned.payloadSource = live.payloadSource?.pinned()
+                return try await Problem.reporting { try await pinned.loadHistory(of: key) }
+            }
         }
         guard let parts = try await work.journal.resumeParts(of: key, in: live),
             let spec = try await archivedSpec(of: key, in: live)

@@ -31,9 +31,10 @@ struct JournalBatch: Sendable {
             let completed = state.clock.lifetimeStart(of: record.completedWall)
             completedAt = WallTime(stored: completed)
             resumableUntil = WallTime(stored: min(completed, 1 << 60) + UInt64(policy.resumeDays) * day)
+            let state = try state.withHistory(of: task.key)
             let journal = StateJournal(task, in: state, policy: policy)
             for row in journal.rows { entries.append(try journal.entry(row, in: state)) }
-            stream = StreamSQL.stream(of: task, in: state)
+            stream = try StreamSQL.stream(of: task, in: state)
             guard record.isResumable, replacesValues else { return }
             parts = try state.resumeParts(of: task)?.map { SealedBytes(keyID: "", bytes: $0) } ?? []
         }

@@ -23,11 +23,11 @@ enum StreamSQL {
     ])
 
     /// What replaces the rows of a finished task, or nil to leave them.
-    static func stream(of task: TaskView, in state: ClusterState) -> StoredStream? {
+    static func stream(of task: TaskView, in state: ClusterState) throws(PayloadError) -> StoredStream? {
         // A task that finished while it was being restored has its whole stream only in PostgreSQL.
         guard !task.record.hasRestore, task.record.hasStream || task.record.runAttempt > 1 else { return nil }
         var rows: [StreamChunk] = []
-        for chunk in state.streamChunks(of: task.key, from: 0, bytes: .max) {
+        for chunk in try state.streamChunks(of: task.key, from: 0, bytes: .max) {
             guard let last = rows.indices.last, rows[last].lines.count < rowBytes || chunk.count == 0 else {
                 rows.append(chunk)
                 continue

@@ -23,6 +23,8 @@ extension Process {
         if world.options.workload.hasWorkers, hasSession { actForWorkers() }
         if world.options.workload.hasConversations, hasSession { actForConversations() }
         guard isAlive else { return }
+        if machine.foldsHistories, hasSession { foldHistories() }
+        guard isAlive else { return }
         if raft.standing.role == .leader { lead(now) }
         guard isAlive else { return }
         world.queue.schedule(.housekeeping(self), at: world.now + 100_000)

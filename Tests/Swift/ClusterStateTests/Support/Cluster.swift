@@ -5,6 +5,8 @@ import SwiftProtobuf
 /// A state and the log that feeds it: stamps times, counts indices and sequences.
 struct Cluster {
     var state: ClusterState
+    /// If set, it receives the payloads that entries bring.
+    var payloads: MemoryPayloads?
     var term = Term(1)
     /// Cluster microseconds of the next entry.
     var time: UInt64 = 1_000_000_000_000
@@ -58,7 +60,9 @@ struct Cluster {
     /// Applies the bytes of an entry, stamped as the leader would.
     @discardableResult
     mutating func apply(_ encoded: [UInt8]) throws -> Applied {
-        try state.apply(index: state.index.next, term: term, entry: stamped(encoded)[...])
+        let applied = try state.apply(index: state.index.next, term: term, entry: stamped(encoded)[...])
+        payloads?.take(applied)
+        return applied
     }
 
     func stamped(_ encoded: [UInt8]) -> [UInt8] {

@@ -1,0 +1,16 @@
+import ClusterState
+import Raft
+import SwiftProtobuf
+
+extension Process {
+    /// The leader unfolds what has woken, and folds every suspended task at once. `LeaseFencing` notices a lost row.
+    func foldHistories() {
+        guard raft.standing.role == .leader, raft.lastLog.index.rawValue < machine.index.rawValue + 16 else { return }
+        if let command = try? machine.unfoldCommand(for: machine.tasksToUnfold), !command.pages.isEmpty {
+            return proposeOutsideSession(.historiesUnfolded(command))
+        }
+        let keys = machine.tasksToFold(since: machine.now)
+        guard isAlive, !keys.isEmpty, let command = try? machine.foldCommand(for: keys) else { return }
+        proposeOutsideSession(.historiesFolded(command))
+    }
+}

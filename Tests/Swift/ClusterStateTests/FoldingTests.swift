@@ -1,0 +1,176 @@
+import FoundationEssentials
+import SwiftProtobuf
+import Testing
+import TestSupport
+
+@testable import ClusterState
+
+@Suite("Folded histories")
+struct FoldingTests {
+    private var cluster: Cluster
+    private var random = SeededGenerator(seed: 1)
+
+    init() throws {
+        cluster = try Cluster.withConversations()
+        cluster.payloads = MemoryPayloads()
+    }
+
+    private mutating func store(_ count: Int, of bytes: Int, prefix: String = "c", by holder: StepHolder) throws {
+        for number in 0..<count {
+            let text = (0..<bytes / 16).map { _ in String(random.next(), radix: 16) }.joined()
+            try cluster.save("\(prefix)\(number)", text, by: holder)
+        }
+    }
+
+    private mutating func suspend(_ holder: StepHolder, wait: String = "next") throws {
+        try cluster.request(.waiting(wait, by: holder, topics: [wait]))
+        try cluster.request(.suspending(holder, for: [wait]))
+    }
+
+    private mutating func start(_ id: String, user: String = "alice") throws -> StepHolder {
+        try cluster.submitToWorkers(id) { $0.createdBy = user }
+        return try cluster.lease()
+    }
+
+    private mutating func limit(_ change: (inout Settings) -> Void) throws {
+        #expect(try cluster.request(.settingsChanged(.with { change(&$0.settings) })).rejection == nil)
+    }
+
+    @Test(
+        "a suspended task leaves memory, reads the same, and runs only with all its rows",
+        arguments: [(20, 5_000), (500, 200), (3_000, 240), (30, 60_000), (2, 300_000)])
+    mutating func roundTrip(count: Int, bytes: Int) throws {
+        let holder = try start("a")
+        try store(count, of: bytes, by: holder)
+        var write = StreamWrite()
+        write.holder = holder
+        write.part = "reply"
+        write.values = Data((0..<5_000).map { "\($0)\n" }.joined().utf8)
+        write.ends = true
+        try cluster.request(.streamsWritten(.with { $0.writes = [write] }))
+        try suspend(holder)
+        let before = try cluster.wholeHistory(of: key("a"))
+        try cluster.foldAll()
+        try cluster.restart()
+        #expect(cluster.state.admittedBytes < 4_000)
+        #expect(cluster.state.payloadCount <= 3 + Int(cluster.state.foldedBytes / 128_000))
+        #expect(try cluster.wholeHistory(of: key("a")) == before)
+
+        try cluster.request(.sending("hello", on: "next", to: "a"))
+        #expect(try cluster.claim { $0.isProtocolTwo = true } == nil)
+        try cluster.unfoldAll()
+        let next = try cluster.lease()
+        #expect(try cluster.save("c0", "another value", by: next).outcome == .done(count: 0))
+        try cluster.fail(next)
+        try cluster.request(.taskDeleted(.with { $0.taskID = "a" }))
+        #expect(cluster.state.payloadCount == 0 && cluster.state.foldedBytes == 0)
+    }
+
+    @Test("an agent that is folded after every message keeps few payloads")
+    mutating func repeatedFolds() throws {
+        var holder = try start("a")
+        for turn in 0..<40 {
+            try store(1, of: 3_000, prefix: "turn\(turn)-", by: holder)
+            try suspend(holder, wait: "wait\(turn)")
+            let before = try cluster.wholeHistory(of: key("a"))
+            try cluster.foldAll()
+            #expect(cluster.state.isFolded(key("a")) && cluster.state.payloadCount <= 5)
+            #expect(try cluster.wholeHistory(of: key("a")) == before)
+            try cluster.request(.sending("hello", on: "wait\(turn)", to: "a"))
+            try cluster.unfoldAll()
+            holder = try cluster.lease()
+            try cluster.request(.waiting("wait\(turn)", by: holder))
+        }
+    }
+
+    @Test("a turn that ends while it is folded leaves the same checkpoints to its conversation")
+    mutating func unfinishedTurn() throws {
+        try cluster.sendTurn("a")
+        let holder = try cluster.leaseTurn()
+        try store(300, of: 400, by: holder)
+        try cluster.requestApproval("pay", by: holder)
+        let plain = cluster
+        try cluster.foldAll()
+        #expect(cluster.state.isFolded(key("a")))
+        var turns: [TurnRecord] = []
+        for var each in [plain, cluster] {
+            try each.cancel("a")
+            try each.restart()
+            let turn = try #require(each.state.turn(of: key("a"))?.turn)
+            turns.append(try each.readable.inlined(turn))
+        }
+        #expect(turns[0].checkpoints == turns[1].checkpoints)
+        #expect(turns.map(\.omittedCheckpoints) == [44, 44])
+    }
+
+    @Test("a dry replay starts once the task is unfolded, and keeps it so")
+    mutating func dryReplay() throws {
+        let holder = try start("a")
+        try store(3, of: 3_000, by: holder)
+        try suspend(holder)
+        try cluster.foldAll()
+        var request = ReplayRequested()
+        request.taskID = "a"
+        request.version = "v2"
+        try cluster.request(.replayRequested(request))
+        #expect(cluster.state.indexes.replays.waiting.isEmpty)
+        try cluster.unfoldAll()
+        try cluster.foldAll()
+        #expect(cluster.state.indexes.replays.waiting.count == 1 && !cluster.state.isFolded(key("a")))
+        cluster.pass(milliseconds: cluster.state.limits.replayMilliseconds)
+        try cluster.fireAllTimers()
+        try cluster.foldAll()
+        #expect(cluster.state.isFolded(key("a")))
+    }
+
+    @Test("tasks that wake together are unfolded as workers take them")
+    mutating func backlog() throws {
+        try limit { $0.admissionLimitBytes = 1 << 20 }
+        for id in ["a", "b", "c"] {
+            let holder = try start(id)
+            try store(30, of: 200, by: holder)
+            try suspend(holder)
+        }
+        try cluster.foldAll()
+        for id in ["a", "b", "c"] { try cluster.request(.sending("hello", on: "next", to: id)) }
+        for left in [2, 1, 0] {
+            try cluster.unfoldAll()
+            #expect(cluster.state.foldedTaskCount == left)
+            _ = try cluster.lease()
+        }
+    }
+
+    @Test("the brake holds only the user whose running step outruns folding, and an awaited message passes")
+    mutating func memoryBrake() throws {
+        try limit { $0.admissionLimitBytes = 1 << 20 }
+        let holder = try start("a")
+        try cluster.submitToWorkers("b") { $0.createdBy = "alice" }
+        try store(4, of: 300_000, by: holder)
+        #expect(try start("c", user: "bob").taskID == "c")
+        #expect(try cluster.claim() == nil)
+        #expect(try cluster.request(.sending("early", on: "next", to: "a")).rejection != nil)
+        try cluster.request(.waiting("next", by: holder, topics: ["next"]))
+        #expect(try cluster.request(.sending("awaited", on: "next", to: "a")).rejection == nil)
+        #expect(try cluster.request(.sending("surplus", on: "next", to: "a")).rejection != nil)
+        try cluster.foldAll()
+        #expect(try cluster.lease().taskID == "b")
+    }
+
+    @Test("a user above the disk share submits nothing, and runs one step at a time")
+    mutating func diskBudget() throws {
+        try limit { $0.historyLimitBytes = 10_000 }
+        let holder = try start("a")
+        for id in ["b", "c"] { try cluster.submitToWorkers(id) { $0.createdBy = "alice" } }
+        try store(4, of: 3_000, by: holder)
+        try suspend(holder)
+        try cluster.foldAll()
+        #expect(try cluster.submit("d") { $0.createdBy = "alice" }.rejection != nil)
+        #expect(try cluster.lease().taskID == "b")
+        #expect(try cluster.claim() == nil)
+        #expect(try start("e", user: "bob").taskID == "e")
+        #expect(try cluster.request(.sending("hello", on: "next", to: "a")).rejection == nil)
+        try cluster.cancel("a")
+        try cluster.persistAll()
+        #expect(try cluster.lease().taskID == "c")
+    }
+}
