@@ -61,6 +61,8 @@ struct FuzzTests {
         var cluster = try Cluster.withJournal(settings: .with { $0.tasksPerUser = seed.isMultiple(of: 2) ? 3 : 0 })
         try cluster.request(.defining("careful", graceSeconds: 30))
         var outcomes: Set<WaitOutcomeCode> = []
+        var folding = SeededGenerator(seed: seed &+ 2)
+        cluster.payloads = MemoryPayloads()
         for step in 0..<1_000 * Fuzz.factor {
             if upgrades, step == 300 {
                 let version = ClusterState.workerVersionsSince
@@ -68,6 +70,7 @@ struct FuzzTests {
                 #expect(try cluster.propose(.setMachineVersion(.with { $0.version = version })).rejection == nil)
             }
             let hasVersions = cluster.state.supportsWorkerVersions
+            if cluster.state.foldsHistories, folding.chance(30) { try cluster.foldAtRandom(using: &folding) }
             if hasVersions, random.chance(15) { try cluster.propose(generator.versionCommand(cluster.state)) }
             if hasVersions, random.chance(30) {
                 try cluster.request(generator.controlCommand(cluster.state))

@@ -67,6 +67,10 @@ extension Problem {
 
     /// The live state names bytes that cannot be had.
     package init(_ error: PayloadError) {
+        guard error != .gone else {
+            self.init(.notReady, "the task has changed while it was being read; repeat the request")
+            return
+        }
         self.init(.internal, "this node cannot read a payload of the task; try another node")
     }
 

@@ -45,7 +45,11 @@ extension Process {
         guard let key = TaskKey(tenant: "default", id: holder.taskID), machine.checkpoint("c", of: key, step: 0) != nil
         else {
             return .checkpointSaved(
-                .with { ($0.holder, $0.name, $0.value) = (holder, "c", Payload(bytes: "\(id)".utf8)) })
+                .with {
+                    ($0.holder, $0.name, $0.value) = (
+                        holder, "c", Payload(bytes: repeatElement(UInt8(id.rawValue), count: 300))
+                    )
+                })
         }
         if machine.keepsJournal, let call = nextDurableCall(holder, of: key) { return call }
         var report = StepCompleted()

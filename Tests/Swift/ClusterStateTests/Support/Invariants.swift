@@ -8,7 +8,7 @@ enum Invariants {
     static func check(_ state: ClusterState, _ context: @autoclosure () -> String) {
         let problems =
             indexProblems(state) + taskProblems(state) + waitingProblems(state) + tableProblems(state)
-            + providerProblems(state) + versionProblems(state) + conversationProblems(state)
+            + providerProblems(state) + versionProblems(state) + conversationProblems(state) + foldProblems(state)
         #expect(problems.isEmpty, "\(context()): \(problems.joined(separator: "; "))")
     }
 
@@ -26,6 +26,8 @@ enum Invariants {
         for (_, row) in tables.results.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.uploads.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.checkpoints.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
+        for (_, row) in tables.streams.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
+        for (_, row) in tables.folds.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.events { indexes.eventAdded(byteCount: row.bytes.count) }
         for (key, row) in tables.providers.rows { indexes.providerChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.spending.rows { indexes.spendingChanged(key, from: nil, to: row.record) }
@@ -140,8 +142,9 @@ enum Invariants {
                 record.status == .pending && record.routeCode != .withWorkers
                 && (record.held || !record.unmet.isEmpty || record.resumeAt != 0 || !record.awaitedPermit.isEmpty
                     || record.isRestoring || record.awaitsTurn || !record.revocation.isEmpty)
+            let awaitsHistory = record.isFolded && record.isRunnable && record.routeCode == .node
             let places = [
-                queued.contains(key), onNode.contains(key), isWaiting, record.status == .waitingApproval,
+                awaitsHistory, queued.contains(key), onNode.contains(key), isWaiting, record.status == .waitingApproval,
                 record.status.isTerminal,
                 record.routeCode == .withWorkers
                     && (!record.jobs.isEmpty || !record.suspensions.isEmpty || record.cancelAt != 0),
@@ -185,7 +188,8 @@ enum Invariants {
             }
             if completed.count != Int(record.stepsCompleted) { problems.append("\(key) miscounts its steps") }
             bytes += Int(record.stream.storedBytes)
-            if bytes != Int(record.storedBytes) { problems.append("\(key) miscounts its bytes") }
+            for page in state.tables.folds[key]?.pages ?? [] { bytes += Int(page.foldedBytes) }
+            if bytes != Int(record.storedBytes + record.foldedBytes) { problems.append("\(key) miscounts its bytes") }
             if record.persistedRevision > record.revision { problems.append("\(key) is persisted ahead") }
             if (record.evictAt != 0) != (record.isRetained && !state.hasUnfinishedDescendants(key)) {
                 problems.append("\(key) has the wrong eviction")
