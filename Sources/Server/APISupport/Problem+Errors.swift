@@ -1,5 +1,6 @@
 package import APICore
 import Automation
+import ClusterState
 import Storage
 import Workers
 

@@ -102,7 +102,8 @@ extension ClusterState {
             && steps(of: key).contains { $0.status == .failed && !$0.plan.queue.isEmpty }
         record.isResumable = status == .failed || status == .completed && hasFailedWorker
         if status == .completed, !record.isResumable, record.checkpoints > 0 { returnUnreadMessages(of: key) }
-        if !record.isResumable, !record.isFolded, indexes.outboxBytes > settings.admissionLimitBytes / Self.journalShare {
+        if !record.isResumable, !record.isFolded, indexes.outboxBytes > settings.admissionLimitBytes / Self.journalShare
+        {
             dropUnwritten(checkpointRows(of: key, step: nil).map(\.key), of: key, &record)
             trimStream(of: key, &record, to: StreamLimits.bytesPerTaskUnderPressure)
         }

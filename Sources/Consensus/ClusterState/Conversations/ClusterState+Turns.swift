@@ -221,7 +221,9 @@ extension ClusterState {
     private mutating func dropCopiedCheckpoints(of conversation: inout ConversationRecord, keeping turns: Int) {
         while conversation.turnsWithCheckpoints.count > turns {
             let number = conversation.turnsWithCheckpoints.removeFirst()
-            guard var turn = self.turn(number, of: conversation), !turn.checkpoints.isEmpty || turn.hasFolded else { continue }
+            guard var turn = self.turn(number, of: conversation), !turn.checkpoints.isEmpty || turn.hasFolded else {
+                continue
+            }
             turn.clearFolded()
             turn.checkpoints = []
             putTurn(turn, of: &conversation)

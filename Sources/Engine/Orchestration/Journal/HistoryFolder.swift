@@ -30,12 +30,14 @@ public struct HistoryFolder: Sendable {
         self.delay = delay
         folds = registry.counter("amas_history_folds_total", help: "Folds of task histories that this node proposed.")
         unfoldedPages = registry.counter(
-            "amas_history_unfolded_pages_total", help: "Pages of folded histories that this node brought back as leader.")
+            "amas_history_unfolded_pages_total",
+            help: "Pages of folded histories that this node brought back as leader.")
         registry.gauge(
             "amas_history_budget_used_ratio", help: "Share of history_limit_bytes that is used.", unit: .ratio,
             sampledBy: { Double(cluster.state.foldedBytes) / Double(cluster.state.historyLimitBytes) })
         registry.gauge(
-            "amas_history_folded_bytes", help: "Bytes of checkpoints and streams that are folded to disk.", unit: .bytes,
+            "amas_history_folded_bytes", help: "Bytes of checkpoints and streams that are folded to disk.",
+            unit: .bytes,
             sampledBy: { Double(cluster.state.foldedBytes) })
         registry.gauge(
             "amas_history_folded_tasks", help: "Tasks whose whole history is on disk.",

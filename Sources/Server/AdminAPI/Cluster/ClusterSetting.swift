@@ -83,7 +83,8 @@ struct ClusterSetting: Sendable {
             "Days after a task has finished until it is deleted; 0 keeps it forever."),
         .init(
             "event_retention_days", .short(\.eventRetentionDays),
-            "Days after a task has finished until its events and notifications are deleted; 0 keeps them with the task."),
+            "Days after a task has finished until its events and notifications are deleted; 0 keeps them with the task."
+        ),
     ]
 }
 
