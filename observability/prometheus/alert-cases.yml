@@ -63,6 +63,8 @@ AmasFileDescriptorsLow:
   process_max_fds: "1000+0"
 AmasAdmissionFilling:
   amas_admission_used_ratio: ["0.5+0", "0.75+0"]
+AmasHistoryFilling:
+  amas_history_budget_used_ratio: ["0.5+0", "0.75+0"]
 AmasAdmissionRejecting:
   amas_admission_rejections_total{reason="budget"}: ["0+0", "0+60"]
   amas_admission_rejections_total{reason="rate"}: "0+600"
