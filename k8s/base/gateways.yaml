@@ -45,8 +45,8 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
           resources:
-            requests: {cpu: "1", memory: 4Gi, ephemeral-storage: 10Gi}
-            limits: {cpu: "4", memory: 4Gi, ephemeral-storage: 10Gi}
+            requests: {cpu: "1", memory: 4Gi, ephemeral-storage: 20Gi}
+            limits: {cpu: "4", memory: 4Gi, ephemeral-storage: 20Gi}
       volumes:
         - name: data
           emptyDir: {}

@@ -156,6 +156,16 @@ struct FoldingTests {
         #expect(try cluster.lease().taskID == "b")
     }
 
+    @Test("the default disk budget fits the volume, and an explicit one overrides it")
+    mutating func smallVolume() throws {
+        try cluster.propose(.historiesFolded(.with { $0.volumeBytes = 20 << 30 }))
+        #expect(cluster.state.historyLimitBytes == 8 << 30)
+        var settings = cluster.state.settings
+        settings.resolvedHistoryLimitBytes = 24 << 30
+        try limit { $0 = settings }
+        #expect(cluster.state.historyLimitBytes == 24 << 30)
+    }
+
     @Test("a user above the disk share submits nothing, and runs one step at a time")
     mutating func diskBudget() throws {
         try limit { $0.historyLimitBytes = 10_000 }

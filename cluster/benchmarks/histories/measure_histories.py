@@ -35,7 +35,7 @@ def claim(cluster: Cluster) -> Any:
 
 
 def store(cluster: Cluster, calls: list[dict[str, str]]) -> None:
-    operations = [{"op": "checkpoint", "body": call} for call in calls]
+    operations = [{"checkpoint": call} for call in calls]
     results = cluster.api("POST", "/work/flush", {"operations": operations})["results"]
     for call, result in zip(calls, results, strict=True):
         # The checkpoints of a braked user go one at a time.
@@ -76,7 +76,9 @@ def time_restart(cluster: Cluster) -> float:
     cluster.stop(node, signal.SIGKILL)
 
     def is_serving() -> bool:
-        return cluster.send("GET", "/api/v1/cluster/settings", url=cluster.node_url(node)).status == 200
+        return (
+            cluster.send("GET", "/api/v1/cluster/settings?consistency=strong", url=cluster.node_url(node)).status == 200
+        )
 
     with ThreadPoolExecutor(1) as pool:
         started = pool.submit(cluster.up)

@@ -36,8 +36,8 @@ spec:
               image: amas:0.1.0
               imagePullPolicy: Always
               resources:
-                requests: {cpu: 100m, memory: 3Gi, ephemeral-storage: 4Gi}
-                limits: {cpu: "2", memory: 3Gi, ephemeral-storage: 4Gi}
+                requests: {cpu: 100m, memory: 3Gi, ephemeral-storage: 12Gi}
+                limits: {cpu: "2", memory: 3Gi, ephemeral-storage: 12Gi}
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true
@@ -52,8 +52,8 @@ spec:
               image: docker.io/library/postgres:15-bookworm
               imagePullPolicy: Always
               resources:
-                requests: {cpu: 100m, memory: 512Mi, ephemeral-storage: 4Gi}
-                limits: {cpu: "2", memory: 512Mi, ephemeral-storage: 4Gi}
+                requests: {cpu: 100m, memory: 512Mi, ephemeral-storage: 12Gi}
+                limits: {cpu: "2", memory: 512Mi, ephemeral-storage: 12Gi}
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true

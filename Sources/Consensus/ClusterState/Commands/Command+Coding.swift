@@ -36,7 +36,7 @@ extension Command {
         case .commandsBatched: ClusterState.batchesSince
         case _ where hasHandOffFields: ClusterState.batchesSince
         case .historiesFolded, .historiesUnfolded: ClusterState.foldingSince
-        case .settingsChanged(let command) where command.settings.historyLimitBytes > 0: ClusterState.foldingSince
+        case .settingsChanged(let command) where command.settings.hasHistoryFields: ClusterState.foldingSince
         case .conversationDeleted: ClusterState.conversationsSince
         case _ where body?.hasConversationFields == true: ClusterState.conversationsSince
         case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,

@@ -14,6 +14,9 @@ extension ClusterState {
 
     mutating func apply(_ command: HistoriesFolded) -> Outcome {
         guard command.tasks.count <= FoldLimits.itemsPerCommand else { return .rejected(.invalid(field: "tasks")) }
+        if command.volumeBytes > 0, command.volumeBytes != settings.volumeBytes {
+            changeCluster { $0.settings.volumeBytes = command.volumeBytes }
+        }
         var count: UInt64 = 0
         var work: UInt64 = 0
         for item in command.tasks where work < FoldLimits.workBytesPerCommand {

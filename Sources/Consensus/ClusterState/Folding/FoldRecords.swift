@@ -50,8 +50,15 @@ extension TaskRecord {
 extension Settings {
     /// `historyLimitBytes` with its default, which is stored as 0 so that older versions can read the record.
     public var resolvedHistoryLimitBytes: UInt64 {
-        get { historyLimitBytes == 0 ? FoldLimits.defaultHistoryBytes : historyLimitBytes }
-        set { historyLimitBytes = newValue == FoldLimits.defaultHistoryBytes ? 0 : newValue }
+        get { historyLimitBytes == 0 ? defaultHistoryLimitBytes : historyLimitBytes }
+        set { historyLimitBytes = newValue == FoldLimits.defaultHistoryBytes && volumeBytes == 0 ? 0 : newValue }
+    }
+
+    var hasHistoryFields: Bool { historyLimitBytes > 0 || volumeBytes > 0 }
+
+    /// Payloads can take twice their size, and the log and the snapshots need space too.
+    private var defaultHistoryLimitBytes: UInt64 {
+        volumeBytes == 0 ? FoldLimits.defaultHistoryBytes : min(FoldLimits.defaultHistoryBytes, volumeBytes / 5 * 2)
     }
 }
 

@@ -35,6 +35,9 @@ public nonisolated struct HistoriesFolded: Sendable {
 
   public var tasks: [TaskFold] = []
 
+  /// The size of the proposer's data volume; 0 if unknown.
+  public var volumeBytes: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -182,7 +185,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension HistoriesFolded: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".HistoriesFolded"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{3}volume_bytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -191,6 +194,7 @@ nonisolated extension HistoriesFolded: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.volumeBytes) }()
       default: break
       }
     }
@@ -200,11 +204,15 @@ nonisolated extension HistoriesFolded: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.tasks.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.tasks, fieldNumber: 1)
     }
+    if self.volumeBytes != 0 {
+      try visitor.visitSingularUInt64Field(value: self.volumeBytes, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: HistoriesFolded, rhs: HistoriesFolded) -> Bool {
     if lhs.tasks != rhs.tasks {return false}
+    if lhs.volumeBytes != rhs.volumeBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

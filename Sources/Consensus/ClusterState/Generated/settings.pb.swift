@@ -148,10 +148,16 @@ public nonisolated struct Settings: @unchecked Sendable {
     set {_uniqueStorage()._separatesTeams = newValue}
   }
 
-  /// Bytes of folded checkpoints and streams. The stored record keeps 0 for the default, 24 GiB (since 13).
+  /// Bytes of folded checkpoints and streams. The stored record keeps 0 for the default (since 13).
   public var historyLimitBytes: UInt64 {
     get {_storage._historyLimitBytes}
     set {_uniqueStorage()._historyLimitBytes = newValue}
+  }
+
+  /// The size of the leader's data volume at the last fold, which bounds that default. 0 if unknown (since 13).
+  public var volumeBytes: UInt64 {
+    get {_storage._volumeBytes}
+    set {_uniqueStorage()._volumeBytes = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -182,7 +188,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Settings"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0\u{3}learned_selection\0\u{3}task_retention_days\0\u{3}event_retention_days\0\u{3}separates_teams\0\u{4}\\\u{3}history_limit_bytes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0\u{3}learned_selection\0\u{3}task_retention_days\0\u{3}event_retention_days\0\u{3}separates_teams\0\u{4}\\\u{3}history_limit_bytes\0\u{3}volume_bytes\0")
 
   fileprivate class _StorageClass {
     var _resultLimitBytes: UInt64 = 0
@@ -206,6 +212,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _eventRetentionDays: UInt32 = 0
     var _separatesTeams: Bool = false
     var _historyLimitBytes: UInt64 = 0
+    var _volumeBytes: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -237,6 +244,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _eventRetentionDays = source._eventRetentionDays
       _separatesTeams = source._separatesTeams
       _historyLimitBytes = source._historyLimitBytes
+      _volumeBytes = source._volumeBytes
     }
   }
 
@@ -276,6 +284,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 19: try { try decoder.decodeSingularUInt32Field(value: &_storage._eventRetentionDays) }()
         case 20: try { try decoder.decodeSingularBoolField(value: &_storage._separatesTeams) }()
         case 240: try { try decoder.decodeSingularUInt64Field(value: &_storage._historyLimitBytes) }()
+        case 241: try { try decoder.decodeSingularUInt64Field(value: &_storage._volumeBytes) }()
         default: break
         }
       }
@@ -347,6 +356,9 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if _storage._historyLimitBytes != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._historyLimitBytes, fieldNumber: 240)
       }
+      if _storage._volumeBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._volumeBytes, fieldNumber: 241)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -377,6 +389,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._eventRetentionDays != rhs_storage._eventRetentionDays {return false}
         if _storage._separatesTeams != rhs_storage._separatesTeams {return false}
         if _storage._historyLimitBytes != rhs_storage._historyLimitBytes {return false}
+        if _storage._volumeBytes != rhs_storage._volumeBytes {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1,4 +1,5 @@
 public import ClusterState
+import Glibc
 import RaftServer
 import SwiftProtobuf
 public import Telemetry
@@ -21,13 +22,16 @@ public struct HistoryFolder: Sendable {
 
     private let cluster: any ClusterService
     private let delay: Duration
+    private let volumeBytes: UInt64
     private let folds: Counter
     private let unfoldedPages: Counter
 
     /// - Parameter delay: how long a history stays in memory while there is room for it.
-    public init(cluster: any ClusterService, delay: Duration, registry: MetricsRegistry) {
+    public init(cluster: any ClusterService, delay: Duration, dataDirectory: String, registry: MetricsRegistry) {
         self.cluster = cluster
         self.delay = delay
+        var volume = statvfs()
+        volumeBytes = statvfs(dataDirectory, &volume) == 0 ? UInt64(volume.f_blocks) * UInt64(volume.f_frsize) : 0
         folds = registry.counter("amas_history_folds_total", help: "Folds of task histories that this node proposed.")
         unfoldedPages = registry.counter(
             "amas_history_unfolded_pages_total",
@@ -70,7 +74,8 @@ public struct HistoryFolder: Sendable {
         let cutoff = UInt64(clamping: Int64(clamping: state.now.microseconds) + offset)
         let keys = state.tasksToFold(since: ClusterTime(microseconds: cutoff))
         guard let tenant = keys.first?.tenant else { return .after(Self.checkInterval) }
-        let command = try await state.onPayloadThread { state throws(PayloadError) in try state.foldCommand(for: keys) }
+        var command = try await state.onPayloadThread { state throws(PayloadError) in try state.foldCommand(for: keys) }
+        command.volumeBytes = volumeBytes
         folds.increment(by: try await Self.commit(.historiesFolded(command), tenant: tenant, on: cluster))
         return .after(.zero)
     }

@@ -55,7 +55,9 @@ struct JournalFeature: NodeFeature {
         let restorer = journal.store.map {
             CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)
         }
-        let folder = HistoryFolder(cluster: node.cluster, delay: settings.foldDelay, registry: node.registry)
+        let folder = HistoryFolder(
+            cluster: node.cluster, delay: settings.foldDelay, dataDirectory: node.configuration.dataFolder,
+            registry: node.registry)
         duties = (restorer?.duties ?? []) + folder.duties + Self.conversationDuties(on: node, api: api)
         services = [BackgroundService(from: .beforeListening, journal.run)]
     }
