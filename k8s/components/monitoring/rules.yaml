@@ -290,6 +290,15 @@ spec:
         summary: More than 70 % of the admission budget is used.
         runbook: observability/runbooks.md#amasadmissionfilling
         dashboard: /d/amas-api
+    - alert: AmasHistoryFilling
+      expr: max by (job) (amas_history_budget_used_ratio) > 0.7
+      for: 5m
+      labels:
+        severity: ticket
+      annotations:
+        summary: More than 70 % of the disk budget for checkpoints and streams is used.
+        runbook: observability/runbooks.md#amashistoryfilling
+        dashboard: /d/amas-api
     - alert: AmasTelemetryDropping
       expr: 'sum by (job, instance) (rate(amas_trace_spans_dropped_total[5m]))
 
