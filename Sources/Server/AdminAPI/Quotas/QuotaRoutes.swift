@@ -113,6 +113,9 @@ package struct QuotaRoutes: RouteGroup, RequestHandler {
             let share = state.share(of: table, for: user)
             return Row(name: table.name, unit: "count", used: share.used, limit: share.limit)
         }
-        return [admission] + tables
+        let history = Row(
+            name: "task_history", unit: "bytes", used: Int(clamping: state.foldedBytes(of: user)),
+            limit: Int(clamping: state.historyLimitBytes))
+        return [admission, history] + tables
     }
 }
