@@ -102,10 +102,21 @@ struct FlushRoute: RequestHandler, Sendable {
         return operations
     }
 
+    /// The delay of a braked user's checkpoint would hold up the operations of other users.
+    private func refuseIfBraked(_ operation: FlushOperation) throws(Problem) {
+        let state = cluster.state
+        guard let job = LeaseToken(operation.lease[...])?.job(in: state), state.isBraked(job.record.user) else {
+            return
+        }
+        throw Problem(.rateLimited, "the task's user is over their share; send this with POST /api/v1/work/checkpoint")
+    }
+
     private func perform(_ operation: FlushOperation, _ call: Call) async throws(Problem) -> Answer {
         switch operation.kind {
         case .emit: return try await streams.emit(call, isInFlush: true)
-        case .checkpoint: return try await work.checkpoint(call, isBatched: true)
+        case .checkpoint:
+            try refuseIfBraked(operation)
+            return try await work.checkpoint(call, isBatched: true)
         case .spawn: return try await work.spawn(call)
         case .send: return try await work.sendToConversation(call)
         case .wait: return try await work.wait(call)
