@@ -109,7 +109,8 @@ extension ClusterService {
 
     /// Delays the response to a checkpoint that is stored already, if the histories of its user exceed their share.
     public func brake(_ user: String) async {
-        if state.isBraked(user) { try? await Task.sleep(for: Self.brakeDelay) }
+        // A flush has the operations of other users too. It refuses this user's next checkpoint instead.
+        if BatchPlace.current == nil, state.isBraked(user) { try? await Task.sleep(for: Self.brakeDelay) }
     }
 
     /// Unfolds a task that has finished while it was folded, so that it can run again.
