@@ -52,3 +52,9 @@ def test_an_administrator_sees_the_keyring_and_reseals(page):
     page.get_by_role("button", name="Reseal").click()
     page.get_by_role("dialog").get_by_role("button", name="Reseal").click()
     expect(page.get_by_text("Values resealed: 0.")).to_be_visible()
+
+
+def test_a_user_sees_the_quotas(page):
+    log_in(page, "/ui/inputs", "manager")
+    quotas = page.get_by_role("table", name="Quotas")
+    expect(quotas.get_by_role("row", name="Number of uploads")).to_contain_text("10,000")

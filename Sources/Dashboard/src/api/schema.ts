@@ -774,6 +774,16 @@ export interface Schemas {
     "task_id": string | null;
     "time": string;
   };
+  "Flushed": {
+    "claim"?: {
+      "body": unknown;
+      "status": number;
+    };
+    "results": Array<{
+      "body": unknown;
+      "status": number;
+    }>;
+  };
   "GraphQueries": {
     "neo4j": {
       "detail": string | null;
@@ -905,8 +915,10 @@ export interface Schemas {
     "cancelling": boolean;
     "checkpoints": Record<string, unknown>;
     "conversation"?: {
+      "history_tail"?: Array<unknown>;
       "key": string;
       "public"?: boolean;
+      "start"?: Schemas["LeasedTurn"];
       "turn": number;
     };
     "created_by": string;
@@ -936,6 +948,22 @@ export interface Schemas {
   };
   "Jobs": {
     "jobs": Array<Schemas["Job"]>;
+  };
+  "JoinStatus": {
+    "ready": boolean;
+    "value": {
+      "kind": "children" | "cancelled";
+      "tasks"?: Array<{
+        "cost_usd": number;
+        "error_details": unknown;
+        "result": unknown;
+        "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+        "summary": string | null;
+        "task_id": string;
+        "task_type": string;
+        "title": string;
+      } | null>;
+    } | null;
   };
   "Journal": {
     "complete": boolean;
@@ -1603,6 +1631,19 @@ export interface Schemas {
     "previous": string | null;
     "queue": string;
     "versions": Array<Schemas["QueueVersion"]>;
+  };
+  "QuotaReport": {
+    "largest_tasks": Array<{
+      "log_bytes": number;
+      "task_id": string;
+      "value_bytes": number;
+    }> | null;
+    "quotas": Array<{
+      "limit": number;
+      "name": string;
+      "unit": "bytes" | "count";
+      "used": number | null;
+    }>;
   };
   "Reason": {
     "reason"?: string;
@@ -2436,6 +2477,17 @@ export interface Schemas {
       "version"?: number;
     }>;
   };
+  "WorkFlush": {
+    "claim"?: unknown;
+    "operations": Array<{
+      "checkpoint"?: unknown;
+      "complete"?: unknown;
+      "emit"?: unknown;
+      "send"?: unknown;
+      "spawn"?: unknown;
+      "wait"?: unknown;
+    }>;
+  };
   "WorkHeartbeat": {
     "leases": Array<{
       "lease": string;
@@ -2452,6 +2504,13 @@ export interface Schemas {
     "items": Array<unknown>;
     "length": number;
     "start": number;
+  };
+  "WorkJoin": {
+    "call"?: string;
+    "children": Array<string>;
+    "lease": string;
+    "name": string;
+    "started"?: number;
   };
   "WorkLease": {
     "lease": string;
@@ -2509,6 +2568,7 @@ export interface Schemas {
     "children"?: Array<string>;
     "lease": string;
     "name": string;
+    "receive"?: boolean;
     "seconds"?: number;
     "started"?: number;
     "take"?: boolean;
@@ -3104,6 +3164,10 @@ export interface Operations {
       };
     };
     "response": Schemas["QueueVersions"];
+  };
+  "GET /api/v1/quotas": {
+    "options": Record<string, unknown>;
+    "response": Schemas["QuotaReport"];
   };
   "GET /api/v1/ready": {
     "options": Record<string, unknown>;
@@ -4240,6 +4304,12 @@ export interface Operations {
     };
     "response": Schemas["Emitted"];
   };
+  "POST /api/v1/work/flush": {
+    "options": {
+      "body": Schemas["WorkFlush"];
+    };
+    "response": Schemas["Flushed"];
+  };
   "POST /api/v1/work/heartbeat": {
     "options": {
       "body": Schemas["WorkHeartbeat"];
@@ -4257,6 +4327,12 @@ export interface Operations {
       "body": Schemas["WorkLease"];
     };
     "response": Schemas["Job"];
+  };
+  "POST /api/v1/work/join": {
+    "options": {
+      "body": Schemas["WorkJoin"];
+    };
+    "response": Schemas["JoinStatus"];
   };
   "POST /api/v1/work/log": {
     "options": {

@@ -9,6 +9,7 @@ import { FileDrop } from "../components/FileDrop";
 import { Field, type FormValues } from "../components/Form";
 import { Keyring } from "../components/Keyring";
 import { Card, Page } from "../components/Layout";
+import { Quotas } from "../components/Quotas";
 import { Table } from "../components/Table";
 import { Time } from "../components/Values";
 import { size } from "../format";
@@ -23,6 +24,7 @@ export function Inputs(): ReactElement {
       {may("task:create") && <Uploads />}
       {may(["secret:use", "secret:admin"]) && <Secrets />}
       {may("secret:admin") && <Keyring />}
+      {may("task:create") && <Quotas />}
     </Page>
   );
 }
