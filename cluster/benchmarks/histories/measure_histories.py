@@ -16,8 +16,10 @@ from small_task import metric
 HISTORY_BYTES = 100_000
 AGENT = "historian"
 CLIENTS = 8
-CHECKPOINTS_PER_FLUSH = 100
+CHECKPOINTS_PER_FLUSH = 25
 WAKES = 21
+# A job whose claim has lost its response is offered again after this time.
+LEASE_SECONDS = 60
 TIMEOUT_SECONDS = 600
 # A lone user is refused once this share of either budget is used.
 REFUSAL_SHARE = 0.8
@@ -25,7 +27,7 @@ BUDGETS = ("amas_admission_used_ratio", "amas_history_budget_used_ratio")
 
 
 def claim(cluster: Cluster) -> Any:
-    body = {"queues": [AGENT], "worker": "bench", "lease_seconds": TIMEOUT_SECONDS, "protocol": 2}
+    body = {"queues": [AGENT], "worker": "bench", "lease_seconds": LEASE_SECONDS, "protocol": 2}
 
     def attempt() -> Any:
         reply = cluster.send("POST", "/api/v1/work/claim", body, headers={"Prefer": "wait=5"})
@@ -36,7 +38,10 @@ def claim(cluster: Cluster) -> Any:
 
 def store(cluster: Cluster, calls: list[dict[str, str]]) -> None:
     operations = [{"checkpoint": call} for call in calls]
-    results = cluster.api("POST", "/work/flush", {"operations": operations})["results"]
+    # A flush is safe to repeat, and an election can leave its outcome unknown.
+    results = eventually(
+        lambda: cluster.api("POST", "/work/flush", {"operations": operations}), "a flush", ignoring=(Failure,)
+    )["results"]
     for call, result in zip(calls, results, strict=True):
         # The checkpoints of a braked user go one at a time.
         if result["status"] != 200:

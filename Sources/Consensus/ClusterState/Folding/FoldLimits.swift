@@ -22,5 +22,5 @@ enum FoldLimits {
     static let commandBytes = 768 << 10
     static let itemsPerCommand = 64
     /// A command folds no further task once it has gone through this much history.
-    static let workBytesPerCommand: UInt64 = 4 << 20
+    static let workBytesPerCommand: UInt64 = 1 << 20
 }
