@@ -26,6 +26,7 @@ struct DispatchSlots {
     /// A document with fewer failures than this is retried before the others.
     private static let persistentFailures = 3
 
+    let commits: PendingCommits = PendingCommits()
     private var running: [String: (since: Instant, owner: String)] = [:]
     private var queue: FairQueue<String> = FairQueue()
     /// The owners of the documents that wait for a slot, because finding one can take a decoding.
@@ -46,7 +47,8 @@ struct DispatchSlots {
         among due: [String], _ policy: Policy, at now: Instant, owner: (Int) -> String = { _ in "" }
     ) -> Set<String> {
         var started: Set<String> = []
-        var occupied = running.values.count { !policy.passesSlowWork || now - $0.since < Self.slowAfter }
+        let passesSlowWork: Bool = policy.passesSlowWork && commits.count < policy.concurrency
+        var occupied = running.values.count { !passesSlowWork || now - $0.since < Self.slowAfter }
         while nextStart <= now, occupied < policy.concurrency, running.count < Self.maximumRunning {
             if started.isEmpty { enqueue(due, perOwner: policy.concurrency + 1, owner) }
             guard let (user, id) = queue.first() else { break }

@@ -90,8 +90,10 @@ public struct Dispatcher: Sendable {
                 if !isScanRequested, !marked.isEmpty { signal.yield(.scan) }
                 for name in names {
                     for (document, plan) in due(in: name, &queues[name, default: DispatchSlots(at: .now)]) {
-                        group.addTask { [work = plan.work] in
-                            let progress = await Task { await perform(work, on: document) }.value
+                        group.addTask { [work = plan.work, commits = queues[name]?.commits] in
+                            let progress = await Task {
+                                await PendingCommits.$current.withValue(commits) { await perform(work, on: document) }
+                            }.value
                             signal.yield(.attempted(queue: name, id: document.id, progress))
                             if progress != .now { try? await Task.sleep(for: .seconds(1)) }
                             signal.yield(.ended(queue: name, id: document.id))

@@ -4,6 +4,20 @@ import Testing
 
 @Suite("Turns in the dispatcher")
 struct DispatchTurnsTests {
+    @Test("slow work keeps its slots while it waits for the log")
+    func busyLog() {
+        let now = ContinuousClock.now
+        var slots = DispatchSlots(at: now)
+        let policy = DispatchSlots.Policy(concurrency: 2, passesSlowWork: true)
+        let due: [String] = ["a", "b", "c"]
+        let first = slots.start(among: due, policy, at: now)
+        slots.commits.add(2)
+        let whileBusy = slots.start(among: due, policy, at: now + DispatchSlots.slowAfter)
+        slots.commits.add(-1)
+        let afterwards = slots.start(among: due, policy, at: now + DispatchSlots.slowAfter)
+        #expect(first == ["a", "b"] && whileBusy.isEmpty && afterwards == ["c"])
+    }
+
     @Test("owners take turns, and the documents of each keep their order")
     func turns() throws {
         let now = ContinuousClock.now

@@ -107,9 +107,11 @@ extension Automation {
 
     // MARK: Firing
 
+    private static let missesPerTransaction: Int = 1_000
+
     /// Handles a schedule's due instant. The task and the next instant are one transaction, so an instant fires once.
     func fire(_ document: StoredDocument, intake: any TaskIntake) async throws(AutomationError) -> Dispatcher.Progress {
-        guard var schedule = document.decoded(Schedule.self), let instant = schedule.nextWall else { return .later }
+        guard var schedule = document.decoded(Schedule.self), schedule.nextWall != nil else { return .later }
         let (timing, now) = (try schedule.timing(), now)
         var (transaction, act, outcome, count) = (Transaction(), Act?.none, "missed", 0)
         if schedule.returnToBookmark(at: now) {
@@ -117,14 +119,18 @@ extension Automation {
             _ = try await log.commit(transaction)
             return .now
         }
-        while count < 1_000, let next = schedule.nextWall,
+        var missed: Int = 0
+        while missed < Self.missesPerTransaction, let next = schedule.nextWall,
             schedule.misses(next, before: timing.next(after: next), at: now)
         {
-            (schedule.nextWall, count) = (timing.next(after: next), count + 1)
+            schedule.nextWall = timing.next(after: next)
+            missed += 1
         }
-        if count == 0, let corrected = timing.correction(of: instant) {
+        // The instant after the missed ones fires in the same transaction, or a slow commit would miss it too.
+        let isDue: Bool = missed == 0 || missed < Self.missesPerTransaction && (schedule.nextWall ?? .max) <= now
+        if isDue, let instant = schedule.nextWall, let corrected = timing.correction(of: instant) {
             schedule.nextWall = corrected
-        } else if count == 0 {
+        } else if isDue, let instant = schedule.nextWall {
             let following = timing.next(after: instant)
             let previous = schedule.lastTaskID.flatMap { TaskKey(tenant: tenant, id: $0) }.flatMap {
                 log.state.task($0)
@@ -161,10 +167,13 @@ extension Automation {
                 )
             }
         }
+        schedule.counts["missed", default: 0] += missed
         schedule.counts[outcome, default: 0] += count
         transaction.put(schedule.record, in: .schedule, schedule.id, if: .as(document))
         transaction.requireRunning()
-        if try await log.commit(transaction, act: act) { metrics.schedules.with(outcome).increment(by: count) }
+        guard try await log.commit(transaction, act: act) else { return .now }
+        metrics.schedules.with("missed").increment(by: missed)
+        metrics.schedules.with(outcome).increment(by: count)
         return .now
     }
 

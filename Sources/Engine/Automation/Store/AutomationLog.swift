@@ -28,6 +28,8 @@ extension AutomationLog {
 
     /// - Returns: false if one of the transaction's conditions has failed.
     func commit(_ transaction: Transaction, act: Act? = nil) async throws(AutomationError) -> Bool {
+        PendingCommits.current?.add(1)
+        defer { PendingCommits.current?.add(-1) }
         let outcome: Outcome
         do throws(RequestError) {
             outcome = try await propose(.documentsChanged(transaction.command), act: act)
