@@ -10,7 +10,9 @@ from ._checkpoints.attempt import RELEASE, Attempt
 from ._checkpoints.divergence import Diverged
 from ._checkpoints.dry_replay import DryReplay, PathEnded
 from ._conversations.history import History
+from ._output.sender import RejectedItem
 from ._transport.endpoints import log
+from ._transport.flushes import run_blocking
 from ._transport.lease import check_size
 from ._values.conversion import to_plain_json
 from ._values.encoding import clean, encode
@@ -79,6 +81,8 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
             _complete(attempt, suspension, "the approval request" if "approval" in suspension else "the suspension")
     except NonRetryableError as rejection:
         _fail(attempt, rejection)
+    except RejectedItem as item:
+        _fail(attempt, item.failure)
     return True
 
 
@@ -116,7 +120,12 @@ def _complete(
     if not attempt.lines.is_empty and (lines := attempt.lines.send(LOG_SECONDS, keeps_last=True)):
         fields = {**fields, "lines": lines}
     lease = attempt.lease
-    lease.post("complete", fields, subject, encoded)
+    items = attempt.stream.outbox
+    if items and not encoded:
+        # A rejected item must not keep the step from reporting its failure.
+        items.flush()
+        items = None
+    run_blocking(lease.posting("complete", fields, subject, encoded, items=items))
     outcome = next((text for field, text in _OUTCOMES.items() if field in fields), "has completed")
     lease.transport.announce(f"{lease.job['agent']} {outcome}:", lease.job["task_id"])
 

@@ -13,11 +13,13 @@ import uuid
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar, overload
 
-from ._checkpoints.slots import Slots
+from ._checkpoints.slots import MOST_LEASES, Slots
+from ._replay.current import Inside
 from ._transport.endpoints import Transport, log, within
+from ._transport.flushes import CROWDED_SECONDS, Flusher
 from ._transport.lease import CALL_SECONDS, Lease, renew
-from ._values.encoding import encode
 from ._worker import definitions
+from ._worker.claims import CLAIM_TIMEOUT_SECONDS, CLAIM_WAIT_SECONDS, Claims, Job
 from ._worker.log_capture import capture_logging
 from ._worker.runner import Runner
 from ._worker.signals import stopping_on_signals
@@ -27,11 +29,6 @@ from .errors import AccessDenied, APIError, Error, Interrupted, Unavailable
 
 Agent = TypeVar("Agent", bound=Callable[[Context], object])
 MOST_SLOTS: int = 1_024
-JOBS_PER_CLAIM: int = 64
-# Below the lease, so that a dead worker's last claim ends before its leases expire.
-CLAIM_WAIT_SECONDS: int = 2
-# A load balancer gives up on a paused node after 4 s, and the claim then waits again on another.
-CLAIM_TIMEOUT_SECONDS: float = 7
 SHORTEST_LEASE_SECONDS: int = CLAIM_WAIT_SECONDS + 1
 CLAIM_BACKOFF_SECONDS: float = 0.25
 HEARTBEAT_SECONDS: float = 0.5
@@ -156,15 +153,16 @@ class Worker:
         transport = self._connect()
         track_branches()
         capture_logging()
-        with stopping_on_signals(self.stop), contextlib.closing(transport):
-            claims = self._start("claims", lambda: self._claim_steps(transport))
+        claims, flusher = self._create_claims(transport)
+        with stopping_on_signals(self.stop), contextlib.closing(transport), contextlib.closing(flusher):
+            polls = self._start("claims", lambda: self._claim_steps(transport, claims, flusher))
             self._start("heartbeats", lambda: self._send_heartbeats(transport))
             self._start("logs", self._send_logs)
             self._start("watchdog", self._watch_for_hangs)
             try:
                 self._await_stop(lambda: True, math.inf)
                 self._stopping.set()
-                self._drain(transport, claims)
+                self._drain(transport, lambda: polls.is_alive() or claims.is_open)
             finally:
                 self._close()
 
@@ -181,17 +179,23 @@ class Worker:
 
         # A daemon, so that an agent that never returns cannot keep the process alive.
         thread = threading.Thread(target=guarded, name=f"amas-{role}", daemon=True)
-        thread.start()
+        # An agent's thread may start it during a flush.
+        with Inside(None):
+            thread.start()
         return thread
 
     def _held(self) -> list[Lease]:
         with self._changed:
             return [lease for lease in self._leases if not lease.ended.is_set()]
 
-    def _claim_steps(self, transport: Transport) -> None:
+    def _claim_steps(self, transport: Transport, claims: Claims, flusher: Flusher) -> None:
         has_agents = False
         last_problem = ""
-        while free := self._await_slots():
+        while self._await_slots():
+            if flusher.is_crowded:
+                # The flushes bring the steps, without further log entries.
+                time.sleep(2 * CROWDED_SECONDS)
+                continue
             start = time.monotonic()
             try:
                 if not has_agents:
@@ -201,17 +205,15 @@ class Worker:
                     agents = ", ".join(self._agents)
                     version = f" as version {self.version}" if self.version else ""
                     transport.announce(f"worker {self.name} runs {agents} from the queue {self.queue}{version}")
-                jobs = self._claim(transport, min(free, JOBS_PER_CLAIM))
+                has_steps = claims.poll()
                 last_problem = ""
             except (Unavailable, APIError) as error:
                 problem = _claim_problem(error, self.version)
                 if problem != last_problem:
                     log.warning("%s, and will keep trying: %s", problem, error)
                 last_problem = problem
-                jobs = []
-            for job in jobs:
-                self._accept(Lease(transport, job, self.version))
-            if not jobs:
+                has_steps = False
+            if not has_steps:
                 self._stopping.wait(start + CLAIM_BACKOFF_SECONDS - time.monotonic())
 
     def _await_slots(self) -> int:
@@ -227,8 +229,8 @@ class Worker:
         with self._changed:
             self._changed.notify()
 
-    def _claim(self, transport: Transport, count: int) -> list[dict[str, Any]]:
-        fields = {"queues": [self.queue], "worker": self.name, "max": count, "lease_seconds": self._lease_seconds}
+    def _create_claims(self, transport: Transport) -> tuple[Claims, Flusher]:
+        fields = {"queues": [self.queue], "worker": self.name, "lease_seconds": self._lease_seconds}
         # With more agents than a claim can name, the worker takes any step, and releases those that it cannot run.
         if len(self._agents) <= CLAIM_AGENTS:
             fields["agents"] = list(self._agents)
@@ -236,10 +238,19 @@ class Worker:
             fields["conversations"] = True
         if self.version:
             fields |= {"version": self.version, "features": ["dry_replay"]}
-        body = encode({**fields, "protocol": 2})
-        headers = {"Prefer": f"wait={CLAIM_WAIT_SECONDS}"}
-        response = transport.call("POST", "/work/claim", body, headers, timeout=CLAIM_TIMEOUT_SECONDS, retry=within(0))
-        return list(response["jobs"]) if response else []
+
+        def accept(job: Job) -> None:
+            self._accept(Lease(transport, job, self.version, flusher))
+
+        claims = Claims(transport, fields, self._free_slots, accept)
+        flusher: Flusher = Flusher(transport, claims, lambda body: self._start("flush", body), CALL_SECONDS)
+        return claims, flusher
+
+    def _free_slots(self, ending: int) -> int:
+        with self._changed:
+            if self._stopping.is_set():
+                return 0
+            return min(self._slots.claimable(len(self._leases) - ending), MOST_LEASES - len(self._leases))
 
     def _accept(self, lease: Lease) -> None:
         with self._changed:
@@ -250,6 +261,8 @@ class Worker:
                     self._start("slot", self._run_steps)
                 self._ready.put(lease)
                 return
+        # This may be the flusher's thread, which must not wait for itself.
+        lease.flusher = None
         self._release([lease])
 
     def _run_steps(self) -> None:
@@ -305,13 +318,13 @@ class Worker:
                 interval = HEARTBEAT_RETRY_SECONDS
             delay = max(0, start + interval - time.monotonic())
 
-    def _drain(self, transport: Transport, claims: threading.Thread) -> None:
+    def _drain(self, transport: Transport, is_claiming: Callable[[], bool]) -> None:
         self._slots.idle_seconds = 0
         self._wake_claims()
         transport.announce(f"worker {self.name} is stopping with {len(self._held())} running steps")
         is_hurried = self._await_stop(lambda: bool(self._leases), self._grace_seconds)
         # The last claim would take the steps that are released here, and keep them until their leases expire.
-        is_hurried |= self._await_stop(claims.is_alive, CLAIM_TIMEOUT_SECONDS)
+        is_hurried |= self._await_stop(is_claiming, CLAIM_TIMEOUT_SECONDS)
         if not is_hurried:
             for lease in self._held():
                 lease.should_release = True

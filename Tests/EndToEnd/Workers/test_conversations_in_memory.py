@@ -110,7 +110,7 @@ def test_the_history_is_read_lazily_and_like_a_list(converse, monkeypatch):
     chat = converse(lambda ctx: actions[ctx.message](ctx.history))
     runs = [chat.send(name) for name in actions]
     assert [run.result() for run in runs] == [None, 1200, [1198, 1199, 1199], None, None, 1199, ["summary", 1198]]
-    assert [run._task.calls.count("history") for run in runs[:3]] == [0, 0, 1]
+    assert [run._task.calls.count("history") for run in runs[:3]] == [0, 0, 0]
 
 
 CHANGES = {

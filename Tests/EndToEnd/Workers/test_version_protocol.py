@@ -22,7 +22,7 @@ def test_a_step_keeps_its_version_prompt_and_model(cluster: Cluster, queue: RawQ
     assert queue.claim("v2") == queue.claim(None) == []
     job = queue.job("v1")
     assert (job["version"], job["prompt"], job["model"]) == ("v1", "first", "groq")
-    assert (job["dry_replay"], job["features"]) == (False, ["divergence", "tool_spans"])
+    assert (job["dry_replay"], job["features"]) == (False, ["divergence", "tool_spans", "flush"])
     assert [entry["version"] for entry in queue.journal(task_id, "attempt")] == ["v1", "v1"]
 
     other = queue.submit()

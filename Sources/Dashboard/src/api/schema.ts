@@ -437,6 +437,7 @@ export interface Schemas {
     "event_window_bytes"?: number;
     "event_window_count"?: number;
     "eviction_grace_milliseconds"?: number;
+    "history_limit_bytes"?: number;
     "idempotency_limit"?: number;
     "idempotency_milliseconds"?: number;
     "learned_selection"?: number;
@@ -459,6 +460,7 @@ export interface Schemas {
     "event_window_bytes"?: number | null;
     "event_window_count"?: number | null;
     "eviction_grace_milliseconds"?: number | null;
+    "history_limit_bytes"?: number | null;
     "idempotency_limit"?: number | null;
     "idempotency_milliseconds"?: number | null;
     "learned_selection"?: number | null;

@@ -5,7 +5,7 @@ import contextlib
 import inspect
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from concurrent.futures import Executor, Future, wait
+from concurrent.futures import Executor, wait
 from typing import TypeVar
 
 from .._replay import cancellation
@@ -17,8 +17,10 @@ from .._replay.matching import Matcher
 from .._replay.mismatch import AmbiguousCall, difference
 from .._replay.order import Order
 from .._replay.tree import Call, Level, tick
+from .._transport.flushes import Writing, run_blocking
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
+from .background import BackgroundWrite
 from .match_checks import check_match
 from .store import Store
 from .tracing import checkpoint_span
@@ -172,8 +174,8 @@ class Steps:
             with checkpoint_span(self._attempt.lease, call.name):
                 value = self._try_repeatedly(call, function)
         except BaseException as error:
-            return self._finish(call, None, error)
-        return self._finish(call, value, None)
+            return run_blocking(self._finishing(call, None, error))
+        return run_blocking(self._finishing(call, value, None))
 
     def _try_repeatedly(self, call: Call, function: Callable[[], object]) -> object:
         failures = 0
@@ -235,7 +237,7 @@ class Steps:
         value, failure = None, None
         try:
             if not self.store.is_prepared(call):
-                call.reservation = self._submit(call, self._prepare_and_reserve, call)
+                call.reservation = BackgroundWrite(self._preparing(call), call.branch, self._executor).start()
                 await asyncio.shield(asyncio.wrap_future(call.reservation))
             if cancellation.replaces(call, self._attempt.history):
                 raise Cancelled
@@ -246,7 +248,8 @@ class Steps:
         except BaseException as error:
             failure = error
         call.cancel = None
-        return await self.in_thread(call, self._finish, call, value, failure)
+        finishing = BackgroundWrite(self._finishing(call, value, failure), call.branch, self._executor)
+        return await asyncio.wrap_future(finishing.start())
 
     async def _try_repeatedly_async(self, call: Call, function: Callable[[], object]) -> object:
         failures = 0
@@ -262,10 +265,15 @@ class Steps:
             for pause in self._back_off(call, delay):
                 await asyncio.sleep(pause)
 
-    def _prepare_and_reserve(self, call: Call) -> None:
+    def _preparing(self, call: Call) -> Writing[None]:
         """A sync function reserves its name when it reads its key. In an async one, that would block the loop."""
-        self.store.prepare(call)
-        self.store.reserve(call)
+        if call.branch.level.call:
+            yield None
+            self.store.prepare(call)
+            self.store.reserve(call)
+        elif call.needs_reservation:
+            yield from self.store.reserving(call)
+            call.needs_reservation = False
 
     def _admit(self, call: Call, function: Callable[[], object]) -> None:
         self._attempt.observer.note_function_start(call, function)
@@ -314,16 +322,18 @@ class Steps:
                     return
             yield min(max(remaining, POLL_SECONDS), 10 * POLL_SECONDS)
 
-    def _finish(self, call: Call, value: object, error: BaseException | None) -> Outcome:
+    def _finishing(self, call: Call, value: object, error: BaseException | None) -> Writing[Outcome]:
         """Stores the outcome, and never raises."""
         try:
             if call.reservation and call.is_inside_retry:
                 # If it arrived during the next try, that would find its name taken, and get another idempotency key.
+                yield None
                 wait([call.reservation])
             self._attempt.lease.check()
             if call.is_spoiled:
                 raise Interrupted("the step continues in a later claim")
-            if error is None:
+            if error is None and call.level and self._attempt.guard.path.has_tracks(call.level):
+                yield None
                 self._attempt.guard.hold(self._attempt.guard.check_return(call, not is_on_event_loop()))
             self._attempt.stream.check_replay(call, has_returned=error is None)
             call.discount_mutations()
@@ -331,9 +341,10 @@ class Steps:
             if error is None:
                 self.take_ticket(call)
                 try:
-                    return self.store.save_value(call, value), None
+                    return (yield from self.store.saving_value(call, value)), None
                 except (NonRetryableError, Cancelled) as rejection:
                     error = rejection
+            yield None
             self._save_error(call, error)
             return None, error
         except BaseException as interruption:
@@ -372,15 +383,14 @@ class Steps:
 
     def in_thread(self, call: Call, function: Callable[..., Value], *args: object) -> Awaitable[Value]:
         """The function runs to its end even if the caller is cancelled."""
-        return asyncio.shield(asyncio.wrap_future(self._submit(call, function, *args)))
 
-    def _submit(self, call: Call, function: Callable[..., Value], *args: object) -> Future[Value]:
         def work() -> Value:
             with Inside(call.branch):
                 return function(*args)
 
         with Inside(None):
-            return self._executor.submit(work)
+            job = self._executor.submit(work)
+        return asyncio.shield(asyncio.wrap_future(job))
 
 
 def finished_entry(call: Call) -> Entry | None:

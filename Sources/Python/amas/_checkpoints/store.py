@@ -12,6 +12,7 @@ from .._replay.caught import Raised, follows
 from .._replay.entry import Entry
 from .._replay.history import ATTACHMENT_PREFIX
 from .._replay.tree import Call, tick
+from .._transport.flushes import Writing, run_blocking
 from .._transport.lease import DOWNLOAD_SECONDS, check_size
 from .._values import conversion, exceptions
 from .._values.annotations import return_annotation
@@ -45,7 +46,7 @@ class CancelledChild:
 
 
 class Store:
-    """Its methods block, except where noted."""
+    """Its methods block, except where noted and those that return a `Writing`."""
 
     def __init__(self, attempt: Attempt) -> None:
         self._attempt: Attempt = attempt
@@ -72,25 +73,30 @@ class Store:
             call.needs_reservation = False
 
     def write_reservation(self, call: Call) -> None:
-        self._write(call, {"pending": True})
+        run_blocking(self.reserving(call))
+
+    def reserving(self, call: Call) -> Writing[None]:
+        yield from self._writing(call, {"pending": True})
         call.is_reserved = True
 
     def discard_deferred(self, outer: Call) -> None:
         """Does not block."""
         self._take_deferred(outer)
 
-    def save_value(self, call: Call, value: object) -> object:
+    def saving_value(self, call: Call, value: object) -> Writing[object]:
         """Returns the value as a replay will return it."""
         if isinstance(value, NewChild):
             subject = f"the child of type {value.task['task_type']!r}"
-            return self._spawn(call, "spawn", {"task": value.task, "detached": value.is_detached}, subject)
+            content: dict[str, object] = {"task": value.task, "detached": value.is_detached}
+            return (yield from self._spawning(call, "spawn", content, subject))
         if isinstance(value, NewTurn):
-            return self._spawn(call, "send", {"message": value.message}, "the message to the conversation")
+            subject = "the message to the conversation"
+            return (yield from self._spawning(call, "send", {"message": value.message}, subject))
         if isinstance(value, CancelledChild):
-            self._write(call, {"cancel_child": value.task_id}, encode(None))
+            yield from self._writing(call, {"cancel_child": value.task_id}, encode(None))
             return None
         encoded, restored = self._encode(call, value)
-        self._write(call, {}, encoded)
+        yield from self._writing(call, {}, encoded)
         return restored
 
     def save_error(self, call: Call, error: BaseException) -> None:
@@ -112,7 +118,7 @@ class Store:
 
     def save_cancellation(self, call: Call) -> None:
         """Records that the call has raised `Cancelled`."""
-        self._write(call, {"error": cancellation.STORED})
+        run_blocking(self._writing(call, {"error": cancellation.STORED}))
         with self._attempt.lease.lock:
             self._attempt.caught.note_value(call)
 
@@ -179,18 +185,17 @@ class Store:
             self._attempt.history.attachments[name] = Entry(name, None, 0, {"value": value})
         return name
 
-    def _spawn(self, call: Call, route: str, content: dict[str, object], subject: str) -> object:
+    def _spawning(self, call: Call, route: str, content: dict[str, object], subject: str) -> Writing[object]:
         fields: dict[str, object] = {
             "name": call.name,
             "call": call.identity.to_text(),
             "started": call.started_seconds,
         }
-        self._attempt.stream.commit_before(call)
         try:
-            value = self._attempt.lease.post(route, fields | content, subject)["value"]
+            value = (yield from self._attempt.stream.posting(call, route, fields | content, subject))["value"]
         except NonRetryableError:
             # The cause may be a cancellation that no heartbeat has reported yet. This response reports it.
-            self.write_reservation(call)
+            yield from self.reserving(call)
             if cancellation.applies_to(call):
                 raise Cancelled from None
             raise
@@ -235,11 +240,11 @@ class Store:
             description["doubtful_stream"] = True
         if call.recording and (output := call.recording()):
             description["attachment"] = self._attach("output", output)
-        self._write(call, {"error": description})
+        run_blocking(self._writing(call, {"error": description}))
         with lease.lock:
             self._attempt.caught.note_error(call, error, None)
 
-    def _write(self, call: Call, content: dict[str, Any], value: bytes | None = None) -> None:
+    def _writing(self, call: Call, content: dict[str, Any], value: bytes | None = None) -> Writing[None]:
         """Raises `NonRetryableError` if the cluster rejects the value. Any other failure ends the attempt."""
         lease = self._attempt.lease
         identity = call.identity
@@ -252,11 +257,15 @@ class Store:
                 fields["tool"] = clean(call.options.tool, TOOL_NAME_BYTES)
             call.recording = None
             for topic, attached in call.attachments:
+                yield None
                 self._attach(topic, attached)
-            self._attempt.stream.commit_before(call)
+        subject = f"checkpoint {call.name!r}"
         try:
-            encoded = ("value", value) if value else None
-            response = lease.post("checkpoint", fields, f"checkpoint {call.name!r}", encoded)
+            if "pending" in content:
+                response = yield from lease.posting("checkpoint", fields, subject)
+            else:
+                encoded = ("value", value) if value else None
+                response = yield from self._attempt.stream.posting(call, "checkpoint", fields, subject, encoded)
         except (NonRetryableError, Error) as error:
             if value and isinstance(error, NonRetryableError):
                 raise

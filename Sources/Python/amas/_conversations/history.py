@@ -27,12 +27,14 @@ POSITION: str = "$position"
 class History(Opaque, Sequence[Any]):
     """A conversation's items, oldest first. An item is copied when it is added and when it is read."""
 
-    def __init__(self, attempt: Attempt, executor: Executor, length: int) -> None:
+    def __init__(self, attempt: Attempt, executor: Executor, length: int, tail: list[object]) -> None:
         self._attempt: Attempt = attempt
         self._executor: Executor = executor
         # The items of earlier turns that still count, and those of them that have been downloaded.
         self._stored_length: int = length
         self._stored: dict[int, bytes] = {}
+        # The newest items, which came with the job. They are encoded only if the turn reads them.
+        self._given: dict[int, object] = dict(enumerate(tail, length - len(tail)))
         self._added: list[bytes] = []
         self._is_replaced: bool = False
         # With this an adapter notices that what it has read no longer counts.
@@ -131,6 +133,7 @@ class History(Opaque, Sequence[Any]):
         return range(max(0, len(self) - count), len(self))
 
     def _missing(self, indexes: Sequence[int]) -> list[int]:
+        self._stored.update((index, encode(self._given[index])) for index in indexes if index in self._given)
         return sorted(index for index in indexes if index < self._stored_length and index not in self._stored)
 
     def _read(self, indexes: Sequence[int]) -> list[Any]:

@@ -45,15 +45,17 @@ class FrameworkMemory(Protocol):
 
 class Turn:
     def __init__(self, attempt: Attempt, executor: Executor) -> None:
-        """Blocks for one call to the cluster."""
-        start = attempt.lease.post("conversation", {}, "the request for the conversation", timeout=DOWNLOAD_SECONDS)
+        """Blocks for one call to the cluster, unless the job has the turn's start."""
+        opening = attempt.lease.job["conversation"]
+        subject = "the request for the conversation"
+        start = opening.get("start") or attempt.lease.post("conversation", {}, subject, timeout=DOWNLOAD_SECONDS)
         self._first_state: bytes = encode(start["state"] or {})
         self.key: str = start["key"]
         self.number: int = start["turn"]
         self.sender: str = start["sender"]
         self.message: Any = start["message"]
         self.unfinished: list[UnfinishedTurn] = [_unfinished(turn) for turn in start["unfinished_turns"]]
-        self.history: History = History(attempt, executor, start["history_length"])
+        self.history: History = History(attempt, executor, start["history_length"], opening.get("history_tail", []))
         # They commit with this turn even if it starts no run.
         self.history._add_json(_recovered_runs(start["unfinished_turns"]))
         self._unknown: UnknownFields = UnknownFields(SUBJECT)

@@ -6,15 +6,16 @@ replay does not send the parts that have ended, and the cluster discards the oth
 
 import sys
 from dataclasses import dataclass
-from typing import NoReturn, Protocol
+from typing import Any, NoReturn, Protocol
 
 from .._replay.current import is_on_event_loop
 from .._replay.tree import UNKNOWN, Branch, Call, Fork, Level, tick
+from .._transport.flushes import Writing
 from .._transport.lease import Lease, checked_json
 from ..errors import NonRetryableError
 from .kept_parts import SEQUENTIAL, Content, KeptParts
 from .observer import Observer
-from .sender import Outbox, Part
+from .sender import Outbox, Part, RejectedItem
 
 ITEM_BYTES: int = 64 << 10
 # A longer string becomes several items. A character takes at most six bytes of JSON.
@@ -71,7 +72,7 @@ class Emitter:
         # Most items are tokens, which are too short to hold the lease or the worker's key.
         self._shortest_secret: int = min(len(attempt.lease.token), len(attempt.lease.transport.token))
         # Created by the first item.
-        self._outbox: Outbox | None = None
+        self.outbox: Outbox | None = None
         self._segments: list[_Segment] = []
         # The segment that takes each branch's next item.
         self._current: dict[Branch, _Segment] = {}
@@ -81,7 +82,7 @@ class Emitter:
 
     @property
     def is_backlogged(self) -> bool:
-        if not self._outbox or self._outbox.size <= BACKLOG_BYTES:
+        if not self.outbox or self.outbox.size <= BACKLOG_BYTES:
             return False
         self._check()
         return True
@@ -129,7 +130,7 @@ class Emitter:
             self._check()
             if branch not in self._current and any(each.level.is_discarded for each in branch.lineage()):
                 return
-            outbox = self._outbox = self._outbox or Outbox(lease)
+            outbox = self.outbox = self.outbox or Outbox(lease)
             if outbox.size > LOOP_BACKLOG_BYTES:
                 raise NonRetryableError("the agent emits faster than the cluster accepts; use await ctx.aemit(...)")
             segment = self._current.get(branch) or self._adopt(branch)
@@ -151,7 +152,7 @@ class Emitter:
         branch.place = kind, call.identity.base, branch.count(("stream", kind, call.identity.base))
         if not is_approval:
             branch.last_call = call
-        if not self._outbox:
+        if not self.outbox:
             return
         if branch.last_fork and not call.is_unwinding:
             call.finished_forks = branch.finished_forks()
@@ -165,19 +166,32 @@ class Emitter:
                 self.close_part(branch.parent)
             branch = branch.parent
         if is_approval:
-            self._end_before(call, self._outbox, is_wait=True)
+            self._end_before(call, self.outbox, is_wait=True)
 
-    def commit_before(self, call: Call, is_wait: bool = False) -> None:
-        """Blocks until the cluster has the items that a replay would no longer emit once this call is stored."""
+    def _items_before(self, call: Call, is_wait: bool) -> Outbox | None:
+        """Ends the parts that a replay would no longer emit once this call is stored. They must be committed first."""
         with self._attempt.lease.lock:
             self.kept.note_progress(call.branch)
-            if outbox := self._outbox:
+            if outbox := self.outbox:
                 self._end_before(call, outbox, is_wait)
         if outbox:
             self._attempt.observer.report()
-            outbox.flush()
-            if outbox.failure:
-                self._attempt.suspend(outbox.failure)
+        return outbox
+
+    def posting(
+        self,
+        call: Call,
+        route: str,
+        fields: dict[str, object],
+        subject: str,
+        encoded: tuple[str, bytes] | None = None,
+    ) -> Writing[Any]:
+        """Stores a call, after the items that precede it."""
+        items = self._items_before(call, is_wait=route == "wait")
+        try:
+            return (yield from self._attempt.lease.posting(route, fields, subject, encoded, items=items))
+        except RejectedItem as rejection:
+            self._attempt.suspend(rejection.failure)
 
     def check_replay(self, call: Call, has_returned: bool) -> None:
         """Call it when a checkpoint's function has ended.
@@ -207,11 +221,14 @@ class Emitter:
             self._segments.remove(segment)
             empty = Part(self._attempt.lease, identity, version)
             empty.may_continue = False
-            if self._outbox:
-                self._outbox.replace(empty)
+            if self.outbox:
+                self.outbox.replace(empty)
 
     def finish(self) -> Exception | None:
-        """Blocks until the cluster has all items. Returns the error if it has rejected one, or if a replay differs."""
+        """Returns the error if the cluster has rejected an item, or if a replay differs.
+
+        A result takes the last items along. Before any other outcome, this blocks until the cluster has them.
+        """
         with self._attempt.lease.lock:
             suspension = self._attempt.suspension
             is_paused = isinstance(suspension, dict)
@@ -221,7 +238,7 @@ class Emitter:
             problem = self.kept.problem(None) if has_replayed else None
             if has_replayed:
                 self._attempt.observer.note_replayed(self._attempt.top)
-            if not (outbox := self._outbox):
+            if not (outbox := self.outbox):
                 return problem
             for segment in self._segments:
                 branch = segment.branch
@@ -231,13 +248,14 @@ class Emitter:
                     self._end_if_late(segment, outbox)
                 outbox.release(segment.part)
             self._segments = []
-        outbox.flush()
+        if suspension is not None or problem:
+            outbox.flush()
         return outbox.failure or problem
 
     def _check(self) -> None:
         self._attempt.check()
-        if self._outbox and self._outbox.failure:
-            self._attempt.suspend(self._outbox.failure)
+        if self.outbox and self.outbox.failure:
+            self._attempt.suspend(self.outbox.failure)
 
     def _check_library_thread(self, caller: Branch) -> None:
         with self._attempt.lease.lock:
@@ -303,8 +321,8 @@ class Emitter:
 
     def close_part(self, branch: Branch) -> None:
         """The branch's next item starts a new part. The caller holds the lock."""
-        if (segment := self._current.pop(branch, None)) and self._outbox and not segment.is_kept:
-            self._outbox.release(segment.part)
+        if (segment := self._current.pop(branch, None)) and self.outbox and not segment.is_kept:
+            self.outbox.release(segment.part)
 
     def _close_callbacks(self, call: Call) -> None:
         """A call from a callback follows the items of callbacks."""

@@ -22,6 +22,16 @@ REQUEST_BYTES: int = 256 << 10
 REQUEST_STREAMS: int = 50
 REQUEST_WRITES: int = 1_000
 WRITE_BYTES: int = 16 << 10
+# What a checkpoint or a completion takes along in its flush.
+CARRIED_BYTES: int = 32 << 10
+CARRIED_WRITES: int = 32
+# While the cluster holds back the start of a part, this many items are each sent at once.
+URGENT_ITEMS: int = 8
+
+
+class RejectedItem(Exception):
+    def __init__(self, failure: Exception) -> None:
+        self.failure: Exception = failure
 
 
 class Part:
@@ -35,6 +45,8 @@ class Part:
         self.count: int = 0
         # While its text may continue, the cluster holds back an end that could become a credential.
         self.may_continue: bool = True
+        # A reader waits for the first item, so that does not wait for the interval.
+        self.is_urgent: bool = True
 
     @functools.cached_property
     def fields(self) -> bytes:
@@ -52,6 +64,10 @@ class _Write:
     end: list[str] | None = None
     note: str = ""
     is_sent: bool = False
+
+    @property
+    def extent(self) -> tuple[int, bool]:
+        return self.index + len(self.values), self.end is not None
 
     def encoded(self, may_hold: bool) -> bytes:
         if self.end is not None:
@@ -73,6 +89,8 @@ class Outbox:
         # False while held items fill a whole request, so that what follows them could never be sent.
         self.may_hold: bool = True
         self.progressed: threading.Event = threading.Event()
+        # The writes that a flush has, each with its extent at that time.
+        self._carried: list[tuple[_Write, tuple[int, bool]]] = []
         self._ended_parts: set[str] = set()
         with _senders_lock:
             self._sender: _Sender = _senders.get(lease.transport) or _senders.setdefault(lease.transport, _Sender())
@@ -87,6 +105,9 @@ class Outbox:
             part.count += 1
             part.may_continue = True
             self._sender.schedule(self)
+            if part.is_urgent:
+                part.is_urgent = False
+                self._sender.hurry.set()
 
     def release(self, part: Part) -> None:
         """Lets readers have all that the part has so far."""
@@ -127,6 +148,31 @@ class Outbox:
             self._sender.hurry.set()
             self.progressed.wait(2 * INTERVAL_SECONDS)
 
+    def commit(self) -> None:
+        self.flush()
+        if self.failure:
+            raise RejectedItem(self.failure)
+
+    def begin_carrying(self) -> bytes | None:
+        """Includes the writes that the sender has in flight, since the cluster ignores what it gets twice."""
+        with self._sender.lock:
+            is_large = self.size > CARRIED_BYTES or len(self.writes) > CARRIED_WRITES
+            if self.failure or self._carried or is_large or any(write.part.may_continue for write in self.writes):
+                return None
+            self._carried = [(write, write.extent) for write in self.writes]
+            self._sender.unschedule(self)
+            return b",".join(write.encoded(may_hold=False) for write in self.writes)
+
+    def end_carrying(self, is_accepted: bool) -> None:
+        with self._sender.lock:
+            accepted = {id(write) for write, extent in self._carried if is_accepted and write.extent == extent}
+            self._carried = []
+            self.writes = [write for write in self.writes if id(write) not in accepted]
+            self.size = sum(write.size for write in self.writes)
+            self.progressed.set()
+            if self.writes:
+                self._sender.schedule(self)
+
     def accept(self, counts: dict[int, int]) -> bool:
         """Takes the number of accepted values by the ID of each write. Returns whether anything was accepted."""
         before = self.size, len(self.writes)
@@ -142,6 +188,8 @@ class Outbox:
                 write.index += count
                 write.size -= size
                 self.size -= size
+            elif count == 0 and write.index == 0:
+                write.part.is_urgent = write.part.count < URGENT_ITEMS
             write.is_sent = False
             remaining.append(write)
         self.writes = remaining
@@ -187,6 +235,10 @@ class _Sender:
         if not self._scheduled:
             self._has_work.notify()
         self._scheduled[outbox] = None
+
+    def unschedule(self, outbox: Outbox) -> None:
+        """The caller holds the lock."""
+        self._scheduled.pop(outbox, None)
 
     def _run(self) -> None:
         while True:

@@ -6,11 +6,12 @@ import re
 import threading
 import time
 from collections.abc import Callable, Sequence
-from typing import Any, NoReturn
+from typing import Any, NoReturn, Protocol
 
 from .._values.encoding import encode
 from ..errors import AccessDenied, APIError, Error, Interrupted, NonRetryableError, Unavailable
-from .endpoints import Transport, log
+from .endpoints import RETRIED_STATUSES, Transport, log
+from .flushes import FLUSHED_CALLS, LARGEST_BODY_BYTES, Flusher, Operation, Writing, run_blocking
 
 # Both are a little longer than the load balancer's, so that it tries another node first.
 CALL_SECONDS: float = 4
@@ -19,11 +20,29 @@ HEARTBEAT_TIMEOUT_SECONDS: float = 1.25
 DOWNLOAD_SECONDS: float = 30
 VALUE_BYTES: int = 32 << 20
 REJECTED_STATUSES: frozenset[int] = frozenset({400, 404, 410, 413, 422})
+# An operation of a flush with one of these is sent again by itself. 424 means that it was skipped.
+REPEATED_STATUSES: frozenset[int] = RETRIED_STATUSES | {424}
+
+
+class Items(Protocol):
+    """Stream items that the cluster must have before a call."""
+
+    def begin_carrying(self) -> bytes | None:
+        """The writes for the call's flush; None if they need `commit`. `end_carrying` follows unless they are empty."""
+
+    def end_carrying(self, is_accepted: bool) -> None: ...
+
+    def commit(self) -> None:
+        """Blocks until the cluster has them."""
 
 
 class Lease:
-    def __init__(self, transport: Transport, job: dict[str, Any], version: str | None = None) -> None:
+    def __init__(
+        self, transport: Transport, job: dict[str, Any], version: str | None = None, flusher: Flusher | None = None
+    ) -> None:
         self.transport: Transport = transport
+        # None in a cluster without protocol 3.
+        self.flusher: Flusher | None = flusher if "flush" in job.get("features", ()) else None
         self.job: dict[str, Any] = job
         self.token: str = job["lease"]
         # The version of the worker's code.
@@ -78,9 +97,44 @@ class Lease:
 
         `subject` names the value in errors. `encoded` is one more field, whose value is already JSON.
         """
+        return run_blocking(self.posting(call, fields, subject, encoded, timeout, headers))
+
+    def posting(
+        self,
+        call: str,
+        fields: dict[str, object],
+        subject: str,
+        encoded: tuple[str, bytes] | None = None,
+        timeout: float = CALL_SECONDS,
+        headers: dict[str, str] | None = None,
+        items: Items | None = None,
+    ) -> Writing[Any]:
+        """`post` for a caller that may be unable to block, or that has items."""
         body = checked_json({"lease": self.token, **fields}, subject)
         if encoded:
             body = b'%b,"%b":%b}' % (body[:-1], encoded[0].encode(), encoded[1])
+        fits_flush = call in FLUSHED_CALLS and not headers and len(body) <= LARGEST_BODY_BYTES
+        # A forked process lacks the flusher's threads.
+        if self.flusher and fits_flush and os.getpid() == self.pid:
+            writes = items.begin_carrying() if items else b""
+            if items and writes is None:
+                yield None
+                items.commit()
+            frees_slot = call == "complete" and encoded is not None
+            operation = Operation(self.flusher, call, body, writes or b"", frees_slot)
+            try:
+                yield operation
+            finally:
+                if items and writes:
+                    items.end_carrying(operation.has_succeeded)
+            if operation.has_succeeded:
+                return operation.results[-1]["body"]
+            if operation.results and (status := operation.results[-1]["status"]) not in REPEATED_STATUSES:
+                kind = AccessDenied if status in (401, 403) else APIError
+                self._raise(kind(status, operation.results[-1]["body"]), subject)
+        yield None
+        if items:
+            items.commit()
         try:
             return self.transport.call("POST", f"/work/{call}", body, headers, timeout=timeout, retry=self._is_held)
         except Error as error:

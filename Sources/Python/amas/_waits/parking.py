@@ -43,6 +43,8 @@ class Wait:
     conditions: dict[str, Any]
     deadline: float = math.inf
     outcome: dict[str, Any] | None = None
+    # Whether the entry that sends a message may store it as the outcome.
+    receives: bool = False
     # True once the agent has cancelled the call.
     is_abandoned: bool = False
     # Held during a request that stores something under the wait's name.

@@ -17,6 +17,7 @@ from .._checkpoints.steps import Steps, finished_entry, unwrap
 from .._checkpoints.turns import pass_turn, wait_for_turn, wait_for_turn_async
 from .._replay.entry import Entry
 from .._replay.tree import Call
+from .._transport.flushes import run_blocking
 from .._transport.lease import CALL_SECONDS
 from .._values.encoding import encode
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
@@ -39,6 +40,9 @@ class Waits:
         for delay in self._steps.match(call, may_wait=True):
             time.sleep(delay)
         wait = Wait(call, conditions)
+        # Nothing can cancel this call or return before it, so it may take a message as soon as that is sent.
+        is_alone = self._attempt.activity.is_sequential and not call.branch.level.is_parallel
+        wait.receives = is_alone and bool(wait.topics and self._attempt.lease.flusher)
         self._attempt.guard.hold(self._clearance(wait))
         try:
             self._attempt.check()
@@ -114,7 +118,11 @@ class Waits:
             return self._unread.first(wait.topics)
 
     def _is_ready(self, wait: Wait, seconds: int) -> bool:
-        return bool(self._post(wait, take=False, seconds=seconds)["ready"])
+        fields = _fields(wait, take=False)
+        headers = {"Prefer": f"wait={seconds}"}
+        lease = self._attempt.lease
+        response = lease.post("wait", fields, _subject(wait), timeout=CALL_SECONDS + seconds, headers=headers)
+        return bool(response["ready"])
 
     def _register(self, wait: Wait) -> bool:
         """Stores the wait as pending. Returns whether it may be ready."""
@@ -143,7 +151,7 @@ class Waits:
         store = self._steps.store
         store.prepare(call)
         call.identity = call.identity._replace(source=message.source)
-        outcome = store.save_value(call, message.outcome or store.fetch(message.source))
+        outcome = run_blocking(store.saving_value(call, message.outcome or store.fetch(message.source)))
         with self._attempt.lease.lock:
             self._unread.remove(message)
         return cast(Outcome, outcome)
@@ -153,9 +161,8 @@ class Waits:
         if attempt.lease.should_release:
             attempt.suspend(RELEASE)
         self._steps.store.prepare(wait.call)
-        attempt.stream.commit_before(wait.call, is_wait=True)
         try:
-            response = self._post(wait, take, seconds=0)
+            response = run_blocking(attempt.stream.posting(wait.call, "wait", _fields(wait, take), _subject(wait)))
         except (NonRetryableError, Error) as error:
             # An agent that caught this would take a branch that its replay does not take.
             attempt.suspend(error)
@@ -164,17 +171,6 @@ class Waits:
         with attempt.lease.lock:
             attempt.caught.note_value(wait.call)
         return response
-
-    def _post(self, wait: Wait, take: bool, seconds: int) -> Any:
-        call = wait.call
-        fields = {"name": call.name, "call": call.identity.to_text(), "started": call.started_seconds, "take": take}
-        return self._attempt.lease.post(
-            "wait",
-            fields | wait.conditions,
-            f"the wait {call.name!r}",
-            timeout=CALL_SECONDS + seconds,
-            headers={"Prefer": f"wait={seconds}"} if seconds else None,
-        )
 
     async def _abandon(self, wait: Wait) -> None:
         """Records that the agent has cancelled the call, so that its replay takes no message."""
@@ -204,6 +200,16 @@ class Waits:
             else:
                 wait.call.identity = wait.call.identity._replace(ticket=None)
                 store.save_abandonment(wait.call)
+
+
+def _fields(wait: Wait, take: bool) -> dict[str, object]:
+    call = wait.call
+    fields = {"name": call.name, "call": call.identity.to_text(), "started": call.started_seconds, "take": take}
+    return fields | wait.conditions | ({"receive": True} if take and wait.receives else {})
+
+
+def _subject(wait: Wait) -> str:
+    return f"the wait {wait.call.name!r}"
 
 
 def _return_ticket(call: Call) -> None:

@@ -147,7 +147,7 @@ class MemoryTask:
             "conversation": self.turn,
             "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
             "dry_replay": self.is_dry,
-            "features": ["divergence"],
+            "features": ["divergence", "flush"],
             **self.exported_job,
         }
 

@@ -13,6 +13,7 @@ from ._model_responses import take_response
 from ._task import Json, MemoryTask, PendingWait
 
 PAGE_ENTRIES: int = 500
+TAIL_ITEMS: int = 200
 CLAIM_SECONDS: float = 0.3
 POLL_SECONDS: float = 1
 DEFAULT_ATTEMPTS: int = 3
@@ -45,6 +46,8 @@ class MemoryTransport(Transport):
         self, method: str, path: str, body: Body = b"", headers: Mapping[str, str] | None = None, **_: object
     ) -> Any:
         assert isinstance(body, bytes)
+        if path == "/work/flush":
+            return self._flush(json.loads(body))
         with self.cluster.changed:
             return json.loads(json.dumps(self._serve(path, json.loads(body), "Prefer" in (headers or {}))))
 
@@ -99,12 +102,37 @@ class MemoryTransport(Transport):
             raise APIError(409, {"type": "stale_lease", "title": "the lease has ended"})
         return self.cluster.leases[lease]
 
+    def _flush(self, request: Json) -> Json:
+        results: list[Json] = []
+        failed: set[str] = set()
+        for operation in request["operations"]:
+            [(name, body)] = operation.items()
+            lease = (body["writes"][0] if name == "emit" else body)["lease"]
+            results.append({"status": 424, "body": {}} if lease in failed else self._result_of(name, body))
+            if results[-1]["status"] not in (200, 204, 409):
+                failed.add(lease)
+        return {"results": results, "claim": self._result_of("claim", request["claim"]) if "claim" in request else None}
+
+    def _result_of(self, name: str, body: Json) -> Json:
+        try:
+            response = self.call("POST", f"/work/{name}", json.dumps(body).encode())
+        except APIError as error:
+            return {"status": error.status, "body": error.problem}
+        return {"status": 204 if response is None else 200, "body": response}
+
+    def _job(self, task: MemoryTask) -> Json:
+        job = task.job()
+        if task.turn and (conversation := self.cluster.conversation_of.get(task)):
+            opening = {"start": conversation.start_of(task), "history_tail": conversation.history[-TAIL_ITEMS:]}
+            job["conversation"] = job["conversation"] | opening
+        return job
+
     def _serve(self, path: str, request: Json, may_block: bool) -> object:
         if path == "/agents":
             return self.cluster.definitions.setdefault(request["agent_id"], request)
         if path == "/work/claim":
-            has_task = self.cluster.changed.wait_for(lambda: self.cluster.queue, CLAIM_SECONDS)
-            return {"jobs": [self.cluster.claim().job()]} if has_task else None
+            has_task = self.cluster.changed.wait_for(lambda: self.cluster.queue, CLAIM_SECONDS if may_block else 0)
+            return {"jobs": [self._job(self.cluster.claim())]} if has_task else None
         if path == "/work/heartbeat":
             return self._heartbeat([entry["lease"] for entry in request["leases"]])
         if path == "/work/emit":
