@@ -241,3 +241,21 @@ def test_the_package_falls_back_to_protocol_2(monkeypatch, run_in_memory, refusa
     intercept(monkeypatch, lack_protocol_3)
     assert run_in_memory(speaker).data == ["a", "b", "c"]
     assert "/work/flush" not in paths
+
+
+def test_a_checkpoint_takes_its_items_along_without_doubling_those_in_flight(monkeypatch, run_in_memory):
+    is_sent, is_stored = threading.Event(), threading.Event()
+
+    def delay_the_first_item(path, body, serve):
+        response = serve()
+        if path == "/work/emit" and not is_sent.is_set():
+            is_sent.set()
+            is_stored.wait(2 * TIMEOUT)
+        return response
+
+    def agent(ctx):
+        ctx.step("speak", lambda: [ctx.emit("a"), is_sent.wait(TIMEOUT), ctx.emit("b")])
+        is_stored.set()
+
+    intercept(monkeypatch, delay_the_first_item)
+    assert run_in_memory(agent).stream.values() == ["a", "b"]

@@ -8,6 +8,7 @@ from typing import Any
 @dataclass(eq=False)
 class _Part:
     version: int
+    count: int = 0
     # The checkpoints that it depends on, once it has ended.
     end: list[str] | None = None
     note: str = ""
@@ -26,13 +27,15 @@ class MemoryStream:
         return [{"name": name, "note": part.note} for name, part in self._parts.items() if part.note]
 
     def write(self, write: dict[str, Any]) -> int:
-        """Returns the number of accepted values. In memory no write is repeated."""
+        """Returns the number of accepted values. Those that the part already has are ignored."""
         version = write.get("version", 0)
         part = self._parts.get(write["part"])
         if part is None or (part.end is None and version > part.version):
             part = self._parts[write["part"]] = _Part(version)
         if part.end is None and version == part.version:
-            self._items += [(part, value) for value in write["values"]]
+            values = write["values"][part.count - write["index"] :]
+            self._items += [(part, value) for value in values]
+            part.count += len(values)
             part.end = write.get("end")
             part.note = write.get("note", "")
         return len(write["values"])
