@@ -16,7 +16,7 @@ from typing import Any, TypeVar, overload
 from ._checkpoints.slots import MOST_LEASES, Slots
 from ._replay.current import Inside
 from ._transport.endpoints import Transport, log, within
-from ._transport.flushes import CROWDED_SECONDS, Flusher
+from ._transport.flushes import Flusher
 from ._transport.lease import CALL_SECONDS, Lease, renew
 from ._worker import definitions
 from ._worker.claims import CLAIM_TIMEOUT_SECONDS, CLAIM_WAIT_SECONDS, Claims, Job
@@ -194,7 +194,7 @@ class Worker:
         while self._await_slots():
             if flusher.is_crowded:
                 # The flushes bring the steps, without further log entries.
-                time.sleep(2 * CROWDED_SECONDS)
+                flusher.await_pause()
                 continue
             start = time.monotonic()
             try:

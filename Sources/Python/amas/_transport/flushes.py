@@ -86,7 +86,9 @@ class Flusher:
         self._claimant: Claimant = claimant
         self._start_thread: Callable[[Callable[[], None]], object] = start_thread
         self._timeout: float = timeout
-        self._changed: threading.Condition = threading.Condition()
+        self._lock: threading.RLock = threading.RLock()
+        self._changed: threading.Condition = threading.Condition(self._lock)
+        self._drained: threading.Condition = threading.Condition(self._lock)
         self._queue: deque[Operation] = deque()
         # The newest flush, while it is in flight. An older one has been overtaken, and holds nothing back.
         self._flight: list[Operation] | None = None
@@ -101,15 +103,22 @@ class Flusher:
     @property
     def is_crowded(self) -> bool:
         """Whether flushes follow each other closely, so that a claim can wait for the next one."""
-        with self._changed:
+        with self._lock:
             if max(self._recent_sizes) < CROWDED_CALLS:
                 return False
             return bool(self._queue) or self._delay() > 0 or time.monotonic() < self._ended_at + CROWDED_SECONDS
 
+    def await_pause(self) -> None:
+        """Returns when `is_crowded` may have changed."""
+        with self._lock:
+            if self._flight or self._queue:
+                self._drained.wait(SHORTEST_OVERTAKE_SECONDS)
+        time.sleep(CROWDED_SECONDS)
+
     def run(self, operation: Operation) -> None:
         """Blocks until the operation has its results, or its flush has failed."""
         batch = [operation]
-        with self._changed:
+        with self._lock:
             if is_alone := not (self._flight or self._queue or self.is_crowded):
                 self._begin(batch)
         if is_alone:
@@ -123,13 +132,13 @@ class Flusher:
     def submit(self, operation: Operation, on_done: Callable[[], object]) -> None:
         """Does not block, and neither may `on_done`."""
         operation.on_done = on_done
-        with self._changed:
+        with self._lock:
             if not self._queue:
                 self._wake_sender()
             self._queue.append(operation)
 
     def close(self) -> None:
-        with self._changed:
+        with self._lock:
             self._is_closed = True
             self._changed.notify_all()
 
@@ -156,7 +165,7 @@ class Flusher:
 
     def _next_batch(self) -> list[Operation]:
         """Empty if the thread is no longer needed."""
-        with self._changed:
+        with self._lock:
             while not self._queue or self._delay() > 0:
                 if self._queue:
                     self._changed.wait(self._delay())
@@ -191,11 +200,13 @@ class Flusher:
             for operation in batch:
                 if operation.on_done:
                     operation.on_done()
-            with self._changed:
+            with self._lock:
                 self._recent_seconds.append(time.monotonic() - start)
                 if self._flight is batch:
                     self._flight = None
                     self._ended_at = time.monotonic()
+                if not self._queue:
+                    self._drained.notify()
                 if is_sender:
                     self._free_senders += 1
                 elif self._queue:
