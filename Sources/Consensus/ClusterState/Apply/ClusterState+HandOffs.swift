@@ -1,5 +1,4 @@
 import FoundationEssentials
-import Raft
 import SwiftProtobuf
 
 /// Gives a step or a message to a waiting worker in the entry that creates it (`design/flushes.md`).
@@ -8,9 +7,11 @@ extension ClusterState {
 
     /// Whether the claim's offer is unused, and the node on which it waits is still running.
     public func isOfferOpen(_ claim: JobsClaimed, tenant: String) -> Bool {
-        let session = SessionKey(node: NodeID(claim.offer.nodeID), boot: BootID(claim.offer.bootID))
+        guard let node = tables.nodes[NumberKey(claim.offer.nodeID)], node.bootID == claim.offer.bootID,
+            node.status != .left
+        else { return false }
         return claim.queues.count == 1 && claim.queues[0].utf8.count <= limits.identifierBytes
-            && claim.leaseSha256.count == 1 && tables.sessions[session] != nil
+            && claim.leaseSha256.count == 1
             && claim.offer.number > queue(tenant: tenant, name: claim.queues[0]).usedOffer
     }
 
