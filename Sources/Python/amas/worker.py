@@ -240,7 +240,11 @@ class Worker:
             fields |= {"version": self.version, "features": ["dry_replay"]}
 
         def accept(job: Job) -> None:
-            self._accept(Lease(transport, job, self.version, flusher))
+            try:
+                self._accept(Lease(transport, job, self.version, flusher))
+            except Exception as error:
+                # This may be the thread of another step, whose own call has succeeded.
+                self._stops.put(error)
 
         claims = Claims(transport, fields, self._free_slots, accept)
         flusher: Flusher = Flusher(transport, claims, lambda body: self._start("flush", body), CALL_SECONDS)

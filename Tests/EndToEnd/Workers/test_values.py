@@ -5,6 +5,7 @@ import contextlib
 import copy
 import enum
 import hashlib
+import threading
 import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import InitVar, dataclass, field
@@ -215,3 +216,18 @@ def test_a_lost_value_fails_the_step_and_is_not_computed_again(cluster, client, 
     task = client.wait(client.submit(serve(agent)).id, timeout=TIMEOUT)
     assert (task.status, computed) == ("failed", [1])
     assert "checkpoint 'scan'" in task.error and "value_lost" in task.error
+
+
+def test_a_large_async_value_is_not_converted_on_the_event_loop(client, serve):
+    threads = []
+
+    class Rows(dict):
+        def items(self):
+            threads.append(threading.current_thread())
+            return super().items()
+
+    async def agent(ctx):
+        await ctx.astep("rows", lambda: Rows.fromkeys(map(str, range(1_000))))
+        return bool(threads) and threading.current_thread() not in threads
+
+    assert client.run(serve(agent), timeout=TIMEOUT).data

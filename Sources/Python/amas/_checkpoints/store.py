@@ -21,6 +21,8 @@ from ..errors import Cancelled, Error, NonRetryableError
 from .attempt import Attempt
 
 TOOL_NAME_BYTES: int = 256
+SMALL_VALUE_ITEMS: int = 100
+SMALL_TEXT_LENGTH: int = 16 << 10
 
 
 @dataclass(frozen=True)
@@ -95,6 +97,9 @@ class Store:
         if isinstance(value, CancelledChild):
             yield from self._writing(call, {"cancel_child": value.task_id}, encode(None))
             return None
+        if not _is_small(value):
+            # Its conversion must not block the event loop that all async agents share.
+            yield None
         encoded, restored = self._encode(call, value)
         yield from self._writing(call, {}, encoded)
         return restored
@@ -295,6 +300,22 @@ def _may_react(call: Call, raised: Raised) -> bool:
     origin = raised.call.branch
     may_be_caught = raised.call.has_returned and origin.level.is_open and not origin.has_failed
     return follows(raised, call.branch, call.started) or (may_be_caught and call.started > raised.at)
+
+
+def _is_small(value: object) -> bool:
+    """Whether it is plain JSON with few items."""
+    items = [value]
+    for item in items:
+        if isinstance(item, dict | list | tuple):
+            if len(items) + len(item) > SMALL_VALUE_ITEMS:
+                return False
+            items += item.values() if isinstance(item, dict) else item
+        elif isinstance(item, str):
+            if len(item) > SMALL_TEXT_LENGTH:
+                return False
+        elif not isinstance(item, int | float | None):
+            return False
+    return True
 
 
 def _plain(value: object) -> bytes | None:
