@@ -166,6 +166,25 @@ struct FoldingTests {
         #expect(cluster.state.historyLimitBytes == 24 << 30)
     }
 
+    @Test("a user above the disk share still starts children, and compensates")
+    mutating func workThatFreesSpace() throws {
+        var spec = TaskSpec.simple
+        spec.steps[0].queue = "elsewhere"
+        try cluster.request(.defining(spec.steps[0].agent, graceSeconds: 60))
+        try limit { $0.historyLimitBytes = 10_000 }
+        let waiting = try start("a")
+        let running = try start("b")
+        try store(4, of: 3_000, by: waiting)
+        try suspend(waiting)
+        try cluster.foldAll()
+        #expect(!cluster.state.mayLease(for: "alice"))
+        #expect(try cluster.request(.spawning("child", spec, by: running)).rejection == nil)
+        try cluster.cancel("a")
+        try cluster.unfoldAll()
+        #expect(try cluster.lease().taskID == "a")
+        #expect(!cluster.state.mayLease(for: "alice"))
+    }
+
     @Test("a user above the disk share submits nothing, and runs one step at a time")
     mutating func diskBudget() throws {
         try limit { $0.historyLimitBytes = 10_000 }

@@ -80,7 +80,8 @@ extension ClusterState {
         return false
     }
 
-    func admissionRejection(reserving bytes: UInt64, for user: String) -> Rejection? {
+    /// The history budget refuses no child. Its parent would wait with the user's only lease, so nothing would finish.
+    func admissionRejection(reserving bytes: UInt64, for user: String, isChild: Bool = false) -> Rejection? {
         let settings = settings
         // Checkpoints are never refused, so the running tasks of one user can fill the budget for all the others.
         let isGuaranteed = supportsTeams && max(bytes, indexes.finishedBytes) <= resultsPart && holdsLittle(user)
@@ -88,7 +89,7 @@ extension ClusterState {
             admittedBytes + bytes > settings.admissionLimitBytes && !isGuaranteed
             || UInt64(indexes.outbox.count) >= settings.admissionLimitTasks
             || indexes.documents.liveBytes > limits.liveDocumentBytes
-        let isRefused = isFull || exceedsShare(user) || exceedsHistoryShare(user)
+        let isRefused = isFull || exceedsShare(user) || (!isChild && exceedsHistoryShare(user))
         return isRefused ? .overloaded(retryAfterSeconds: limits.overloadRetrySeconds) : nil
     }
 }

@@ -28,6 +28,8 @@ extension ClusterState {
     /// Folding frees memory by itself. Only a task that finishes frees the disk, so one step may always run.
     func brakeAllowsLease(for user: String) -> Bool {
         guard isBrakePossible else { return true }
+        // A compensation that waited for the brake could miss its grace period.
+        if (indexes.folds.compensationsByUser[UserKey(user)] ?? 0) > 0 { return true }
         let isRunning = (indexes.userLoads[UserKey(user)]?.reservedBytes ?? 0) > 0
         return !outrunsFolding(user) && !(isRunning && exceedsHistoryShare(user))
     }

@@ -30,6 +30,8 @@ struct FoldIndex: Sendable {
     private(set) var foldedBytesByUser = OrderedMap<UserKey, Int>()
     /// The history that leaves memory without a further lease: that of tasks which run or wait for a fold.
     private(set) var activeBytesByUser = OrderedMap<UserKey, Int>()
+    /// The cancelled tasks whose compensation waits for a worker.
+    private(set) var compensationsByUser = OrderedMap<UserKey, Int>()
     /// Increases whenever an unfold may have become due. It is local to a node, and apply never depends on it.
     private(set) var unfoldChanges: UInt64 = 0
 
@@ -40,6 +42,9 @@ struct FoldIndex: Sendable {
 
     private mutating func count(_ record: TaskRecord, at key: TaskKey, by sign: Int) {
         if record.isFolded || record.isPrefetched { countForUnfold(record, at: key, by: sign) }
+        if record.status == .cancelling, record.jobs.contains(where: { !$0.hasLease }) {
+            compensationsByUser.add(sign, to: UserKey(record.grant.user))
+        }
         if record.foldedBytes > 0, !record.isRetained {
             let bytes = sign * Int(clamping: record.foldedBytes)
             foldedBytes += bytes

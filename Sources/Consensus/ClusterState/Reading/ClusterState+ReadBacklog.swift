@@ -10,7 +10,7 @@ extension ClusterState {
     /// The number of waiting jobs that none of these workers can run, by agent. Reads no task.
     public func unclaimableJobs(tenant: String, queue: String, workers: [JobFilter]) -> [String: Int] {
         var counts: [String: Int] = [:]
-        for (jobClass, waiting) in indexes.jobs.classes(in: BytesKey([tenant.utf8, queue.utf8]))
+        for (jobClass, waiting) in indexes.jobs.classesWithFolded(in: BytesKey([tenant.utf8, queue.utf8]))
         where !workers.contains(where: { $0.accepts(jobClass, in: self) }) {
             counts[String(decoding: jobClass.agent, as: UTF8.self), default: 0] += waiting
         }

@@ -88,6 +88,12 @@ struct JobIndex: Sendable {
         waitingCounts.from(JobClass(firstOf: queue)).prefix { $0.key.queue == queue }.map { ($0.key, $0.value) }
     }
 
+    /// Also has the jobs that wait for their history, so a class can appear twice.
+    func classesWithFolded(in queue: BytesKey) -> [(jobClass: JobClass, waiting: Int)] {
+        let folded = foldedCounts.from(JobClass(firstOf: queue)).prefix { $0.key.queue == queue }
+        return classes(in: queue) + folded.map { (jobClass: $0.key, waiting: $0.value) }
+    }
+
     /// The first job of the user who follows `last` in the order of names. After the last name comes the first.
     func turn(after last: String, among accepted: [JobClass], mayLease: (String) -> Bool) -> Turn? {
         func first(from user: String) -> Turn? {
