@@ -65,6 +65,7 @@ def test_large_values_and_agents_are_reported(cluster, alice, outsider):
     used = quota(alice, "files")["used"]
     assert used >= len(result) and alice.api("GET", "/uploads")["used_bytes"] == used
     assert report(alice)["largest_tasks"] == [{"task_id": task, "value_bytes": used, "log_bytes": 0}]
+    assert report(alice.with_key(team=alice.team))["largest_tasks"] is None
     assert quota(alice, "agents")["used"] == 1
     assert {row["used"] for row in report(outsider)["quotas"]} == {0}
     assert "log_lines" in amas(cluster, "quotas")

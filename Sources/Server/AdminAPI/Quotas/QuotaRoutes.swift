@@ -65,8 +65,10 @@ package struct QuotaRoutes: RouteGroup, RequestHandler {
     private func read(_ call: Call) async throws(Problem) -> Answer {
         let state: ClusterState = cluster.state
         let account = StorageAccount(tenant: call.caller.tenant, user: call.caller.name)
-        let (rows, tasks): ([Row], [TaskStorage]?) = try await Problem.offLoop {
+        let (rows, tasks): ([Row], [TaskStorage]?) = try await Problem.offLoop { () -> ([Row], [TaskStorage]?) in
             let rows: [Row] = await storedRows(of: account, in: state) + replicatedRows(of: account.user, in: state)
+            // The user's tasks may belong to other teams than the key's.
+            guard call.caller.boundTeam == nil else { return (rows, nil) }
             let tasks: [TaskStorage]? = try? await journal.store?.largestTasks(
                 of: account, limit: Self.listedTasks, in: state)
             return (rows, tasks)
