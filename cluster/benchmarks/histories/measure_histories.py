@@ -18,9 +18,9 @@ AGENT = "historian"
 CLIENTS = 8
 CHECKPOINTS_PER_FLUSH = 25
 WAKES = 21
-# A job whose claim has lost its response is offered again after this time.
-LEASE_SECONDS = 60
-TIMEOUT_SECONDS = 600
+# Longer than the timeout, so that a lost lease fails the run.
+LEASE_SECONDS = 600
+TIMEOUT_SECONDS = 300
 # A lone user is refused once this share of either budget is used.
 REFUSAL_SHARE = 0.8
 BUDGETS = ("amas_admission_used_ratio", "amas_history_budget_used_ratio")
@@ -38,10 +38,7 @@ def claim(cluster: Cluster) -> Any:
 
 def store(cluster: Cluster, calls: list[dict[str, str]]) -> None:
     operations = [{"checkpoint": call} for call in calls]
-    # A flush is safe to repeat, and an election can leave its outcome unknown.
-    results = eventually(
-        lambda: cluster.api("POST", "/work/flush", {"operations": operations}), "a flush", ignoring=(Failure,)
-    )["results"]
+    results = cluster.api("POST", "/work/flush", {"operations": operations})["results"]
     for call, result in zip(calls, results, strict=True):
         # The checkpoints of a braked user go one at a time.
         if result["status"] != 200:
