@@ -19,9 +19,7 @@ extension ProcessTests {
                 let port = cluster.port(of: leader)
                 try await StalledDisk.run(of: [leader], in: cluster) {
                     try await until("another leads") { await cluster.hasSuccessor(leader) }
-                    try await until("it is given no tasks") {
-                        try await cluster.availability(of: leader, asSeenBy: cluster.balancerPort) == "suspended"
-                    }
+                    try await cluster.waitUntilSuspended(leader)
                     #expect(try await cluster.health(of: "log", at: port) == "down")
                     #expect(try await cluster.metric(#"amas_raft_wal_trouble{kind="stalled"}"#, at: port) == 1)
                     #expect(try await cluster.request(port, "GET", "/readyz").status == 503)
@@ -101,6 +99,17 @@ extension ClusterProcesses {
 
     fileprivate func availability(of name: String, asSeenBy port: Int) async throws -> String? {
         try await member(name, asSeenBy: port)?["availability"]?.stringValue
+    }
+
+    fileprivate func waitUntilSuspended(_ name: String) async throws {
+        do {
+            try await until("it is given no tasks") {
+                try await availability(of: name, asSeenBy: balancerPort) == "suspended"
+            }
+        } catch {
+            let seen = try await member(name, asSeenBy: balancerPort)
+            throw NeverHappened(description: "\(error): \(String(describing: seen))")
+        }
     }
 
     fileprivate func health(of component: String, at port: Int) async throws -> String? {
