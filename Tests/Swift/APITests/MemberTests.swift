@@ -6,7 +6,6 @@ import SwiftProtobuf
 import Synchronization
 import Testing
 
-
 @Suite("Changes of the members over HTTP")
 struct MemberTests {
     private static let members = "/api/v1/cluster/members"
@@ -98,6 +97,25 @@ struct MemberTests {
             node.cluster.settle(voters: [1, 2, 3])
             let voting = try await node.post(path, #"{"incarnation":"a1"}"#)
             #expect(voting.status == 200 && voting.json["done"]?.bool == true, "\(voting.text)")
+        }
+    }
+
+    @Test("a stopped member gets a new data directory before the log has its departure, and a running one does not")
+    func newDirectoryOfStoppedMember() async throws {
+        try await TestNode.run { node async throws in
+            node.cluster.foundMembers(2)
+            node.cluster.settle(voters: [1, 2])
+            var stopped = NodeAvailable()
+            stopped.nodeID = 2
+            stopped.bootID = 1
+            stopped.incarnation = 7
+            stopped.name = "n2"
+            stopped.machineVersionMax = ClusterState.supportedMachineVersion
+            #expect(node.cluster.apply(.nodeAvailable(stopped)) == .done(count: 1))
+            let running = try await node.post("\(Self.members)/1/replace", #"{"incarnation":"a1"}"#)
+            #expect(running.status == 409 && running.text.contains("stop it first"), "\(running.text)")
+            let accepted = try await node.post("\(Self.members)/2/replace", #"{"incarnation":"a1"}"#)
+            #expect(node.cluster.state.member(NodeID(2))?.record.nextIncarnation == 0xa1, "\(accepted.text)")
         }
     }
 

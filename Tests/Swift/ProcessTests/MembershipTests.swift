@@ -47,10 +47,7 @@ extension ProcessTests {
                 try? await cluster.start("node1")
                 try await until("the wiped node ends") { !cluster.isRunning("node1") }
                 #expect(try cluster.lastWords(of: "node1").contains("amas cluster replace 1"))
-                async let vote: Void = cluster.amas("cluster", "replace", "1", "--incarnation", incarnation)
-                try await until("it may come back") { try await cluster.waits(for: "node1 is unreachable") }
-                try await cluster.start("node1")
-                try await vote
+                try await cluster.readmit(1, incarnation: incarnation)
                 #expect(try await cluster.voters() == [1, 2, 4, 5, 6])
                 try await work()
 
@@ -119,6 +116,18 @@ extension ClusterProcesses {
         let output = try await Script.run(["\(folder)/amas", "init", "--config", "\(folder)/nodes/\(node)/amas.yaml"])
         let line = try #require(output.split(separator: "\n").last { $0.hasPrefix("incarnation ") })
         return String(line.dropFirst("incarnation ".count))
+    }
+
+    /// Starts the node while the command waits for it. Throws the first error of either.
+    fileprivate func readmit(_ number: Int, incarnation: String) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await self.amas("cluster", "replace", "\(number)", "--incarnation", incarnation) }
+            group.addTask {
+                try await until("it may come back") { try await self.waits(for: "node\(number) is unreachable") }
+                try await self.start("node\(number)")
+            }
+            for try await _ in group {}
+        }
     }
 
     fileprivate func isRunning(_ node: String) -> Bool {

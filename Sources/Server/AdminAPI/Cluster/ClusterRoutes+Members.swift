@@ -68,7 +68,11 @@ extension ClusterRoutes {
         guard folder.utf8.allSatisfy({ $0.hexadecimalValue != nil }), let incarnation = UInt64(folder, radix: 16) else {
             throw .invalid("incarnation", "must be the value that amas init printed for the new data directory")
         }
-        if let node = cluster.state.node(old.id), node.status != .left, node.record.incarnation != incarnation {
+        // The state has a stopped member as running until the failure detector's entry is applied.
+        let isReached = try seen.members.contains { $0.id == old.id && $0.isReached }
+        if isReached, let node = cluster.state.node(old.id), node.status != .left,
+            node.record.incarnation != incarnation
+        {
             throw Problem(.membersRefused, "the member is running with its current data directory: stop it first")
         }
         let change = MemberChange(
@@ -194,7 +198,8 @@ extension ClusterRoutes {
             let activity = other.wanted == nil ? "leaving" : "joining"
             return Problem(
                 .membersRefused,
-                "another membership change is in progress: member \(other.id) is \(activity); retry when it has finished")
+                "another membership change is in progress: member \(other.id) is \(activity); retry when it has finished"
+            )
         }
         if rejection == .stale {
             return Problem(
