@@ -50,11 +50,16 @@ package final class HandOffs: Sendable {
         var notice = offer
         notice.milliseconds = 0
         _ = broadcast(notice)
-        withdrawn.withLock { withdrawn in
+        withdraw(lease: lease)
+    }
+
+    /// For a lease that no worker will get. Its claim may be applied later.
+    package func withdraw(lease: StateHash) {
+        let isNew = withdrawn.withLock { withdrawn in
             if withdrawn.recent.count >= Self.rememberedOffers { withdrawn = Withdrawn(older: withdrawn.recent) }
-            withdrawn.recent.insert(lease)
+            return withdrawn.recent.insert(lease).inserted
         }
-        releaseIfWithdrawn(lease)
+        if isNew { releaseIfWithdrawn(lease) }
     }
 
     /// A release is not a failure of the step. If it is not committed, the lease expires.

@@ -24,7 +24,7 @@ package struct WorkerService: Sendable {
     /// Wakes waiting claims, and receives heartbeats and presence reports, until it is cancelled.
     package func run() async {
         let token = cluster.observe { [waiters, handOffs] batch in
-            for lease in batch.applied.compactMap(\.handedLease) {
+            for lease in batch.applied.flatMap(\.newLeases) {
                 waiters.wake(holderOf: lease)
                 handOffs.releaseIfWithdrawn(lease)
             }

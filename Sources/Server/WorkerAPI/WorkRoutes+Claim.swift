@@ -113,16 +113,14 @@ extension WorkRoutes {
                 share = await waitForShare(request, until: end)
             }
             let secrets = [first] + (0..<share.values.reduce(0, +)).dropFirst().map { _ in LeaseToken.Secret() }
-            if !share.isEmpty { try await commit(claim, share, under: secrets, call) }
-            if Task.isCancelled { break }
             // Another node may have been faster.
-            let jobs = try await documents(leasedUnder: secrets, for: claim, call)
+            let jobs = try await leaseJobs(for: claim, share, under: secrets, call)
             if !jobs.isEmpty {
                 offer = nil
                 if share.isEmpty { handedSteps.increment() }
                 return Self.answer(jobs: jobs)
             }
-            if share.isEmpty, ContinuousClock.now < end { break }
+            if Task.isCancelled || share.isEmpty && ContinuousClock.now < end { break }
         } while ContinuousClock.now < deadline
         try requireLeader()
         return Answer(status: 204)
@@ -141,8 +139,7 @@ extension WorkRoutes {
         let share = waiters.reserve(ClaimWaiters.Request(allowed, tenant: call.tenant, limit: claim.limit))
         let secrets = (0..<min(claim.limit, share.values.reduce(expected, +))).map { _ in LeaseToken.Secret() }
         guard !secrets.isEmpty else { return Answer(status: 204) }
-        try await commit(claim, share, under: secrets, call)
-        let jobs = try await documents(leasedUnder: secrets, for: claim, call)
+        let jobs = try await leaseJobs(for: claim, share, under: secrets, call)
         return jobs.isEmpty ? Answer(status: 204) : Self.answer(jobs: jobs)
     }
 
@@ -159,6 +156,22 @@ extension WorkRoutes {
         await context.waits.run(limit: limits.waiters) { [waiters] in
             await waiters.wait(request, until: deadline)
         } ?? [:]
+    }
+
+    /// Releases the steps if the worker has gone or gets an error, so that they do not wait for their leases to expire.
+    private func leaseJobs(
+        for claim: Claim, _ share: ClaimWaiters.Share, under secrets: [LeaseToken.Secret], _ call: Call
+    ) async throws(Problem) -> [[UInt8]] {
+        var undelivered = secrets
+        defer {
+            for secret in undelivered { workers.handOffs.withdraw(lease: secret.id) }
+        }
+        if !share.isEmpty || claim.isInFlush { try await commit(claim, share, under: secrets, call) }
+        if Task.isCancelled { return [] }
+        let jobs = try await documents(leasedUnder: secrets, for: claim, call)
+        if Task.isCancelled { return [] }
+        undelivered = []
+        return jobs
     }
 
     private func commit(

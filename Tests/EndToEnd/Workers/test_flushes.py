@@ -122,6 +122,9 @@ def test_a_flush_claims_its_own_children_and_a_join_stores_their_results(queue):
     assert [task["result"]["data"] for task in value["tasks"]] == ["a", "b"]
     assert queue.work("join", parent, name="all", children=children).json["value"] == value
     assert stored(queue, parent)["all"] == value
+    # A worker that has not got the join's response suspends, and gets the step again.
+    queue.work("complete", parent, wait=["all"])
+    assert queue.job(None, protocol=3)["task_id"] == parent["task_id"]
 
 
 def test_a_waiting_claim_gets_a_step_that_another_node_accepts(cluster, queue):

@@ -1,3 +1,4 @@
+import ClusterState
 import JSON
 import LoopbackClient
 import Synchronization
@@ -24,6 +25,24 @@ struct ClaimTests {
 
             let claimed = reply.json["jobs"]?.array?.compactMap { $0["task_id"]?.stringValue }
             #expect(claimed?.sorted() == submitted.sorted(), "\(reply.text)")
+        }
+    }
+
+    @Test("a claim that fails after its command was applied releases its step")
+    func lostOutcome() async throws {
+        try await TestNode.run { node async throws in
+            node.cluster.raiseVersion()
+            #expect(try await node.post("/api/v1/agents", #"{"name":"billing","queue":"q"}"#).status == 201)
+            let task = try await node.post("/api/v1/tasks", #"{"title":"t","task_type":"billing"}"#)
+            let key = try #require(TaskKey(tenant: "default", id: task.json["task_id"]?.stringValue ?? ""))
+            node.cluster.behaviour.withLock { $0.lostAnswers = 1 }
+
+            let reply = try await node.post("/api/v1/work/claim", #"{"queues":["q"],"worker":"w"}"#)
+
+            #expect(reply.status == 503, "\(reply.text)")
+            let state = await node.cluster.waitForTask(key, milliseconds: 60_000) { $0?.status == .pending }
+            let job = try #require(state.task(key)?.record.jobs.first)
+            #expect(job.claims == 1 && !job.hasLease && job.losses == 0)
         }
     }
 }

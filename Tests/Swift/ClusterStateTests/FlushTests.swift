@@ -34,7 +34,7 @@ struct FlushTests {
         command.handOff.offer.nodeID = cluster.session.node.rawValue
         command.handOff.offer.bootID = cluster.session.boot.rawValue
         let envelope = try Envelope(command: command, session: nil, sequence: 0, floor: 0, tenant: "default")
-        return try cluster.apply(envelope.encoded()).handedLease
+        return try cluster.apply(envelope.encoded()).newLeases.first
     }
 
     @Test("a rejection skips only the rest of its chain, and a repeated entry has the same outcomes after a restart")

@@ -21,8 +21,8 @@ public struct Applied: Sendable {
     /// Bytes that the state names from now on and does not hold: whoever keeps the state keeps them.
     public let payloads: [BroughtPayload]
     public let journal: JournalChanges
-    /// The lease that the entry has given to a waiting claim.
-    public let handedLease: StateHash?
+    /// The leases that the entry has given to claims.
+    public let newLeases: [StateHash]
     /// The chain's hash after the entry.
     public let hash: StateHash
 }

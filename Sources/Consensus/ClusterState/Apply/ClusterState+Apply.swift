@@ -216,7 +216,7 @@ extension ClusterState {
             isDuplicate: isDuplicate, events: entry.events, assignments: entry.assignments,
             changedTasks: entry.changedTasks, changedProviders: entry.changedProviders.map(\.text),
             changedStreams: entry.changedStreams, payloads: entry.payloads, journal: entry.journal,
-            handedLease: entry.handedLease, hash: position.hash)
+            newLeases: entry.newLeases, hash: position.hash)
         entry.reset()
         return applied
     }

@@ -33,6 +33,7 @@ extension ClusterState {
             checkpoint.value = keep(command.value)
             // An interrupted wait keeps its timeout, in case that a later attempt forgets the error.
             if let known, known.hasWait, command.details.contentCode == .error { checkpoint.wait = known.wait }
+            checkpoint.replacesWait = supportsBatches && known?.hasWait == true && !checkpoint.hasWait
             if keepsJournal {
                 checkpoint.details = command.details
                 if checkpoint.details.endedWall == 0, !isPending { checkpoint.details.endedWall = entry.wallTime }

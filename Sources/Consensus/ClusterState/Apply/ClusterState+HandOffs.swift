@@ -18,7 +18,7 @@ extension ClusterState {
     mutating func handOff(to claim: JobsClaimed) {
         guard isCreated, isOfferOpen(claim, tenant: entry.tenant) else { return }
         offerReadySteps()
-        if apply(claim) == .done(count: 1) { entry.handedLease = StateHash(bytes: claim.leaseSha256[0]) }
+        _ = apply(claim)
     }
 
     /// A node that lags may propose the offer again after its lease has ended.

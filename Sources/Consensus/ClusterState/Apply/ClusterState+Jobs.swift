@@ -17,6 +17,7 @@ extension ClusterState {
             let lease = newLease(digest, for: command)
             // A user waits for a dry replay, so it goes before the queue's backlog.
             if command.supportsDryReplay, startReplay(in: queues, for: filter, under: lease) {
+                entry.newLeases.append(id)
                 claimed += 1
                 continue
             }
@@ -33,6 +34,7 @@ extension ClusterState {
             }
             start(next, under: lease)
             recordClaim(choice)
+            entry.newLeases.append(id)
             claimed += 1
         }
         if claimed > 0, command.hasOffer { useOffer(of: command) }

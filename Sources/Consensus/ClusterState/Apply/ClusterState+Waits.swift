@@ -96,7 +96,7 @@ extension ClusterState {
         guard let place = leasedJob(of: command.holder) else { return .rejected(.fenced(current: Epoch(0))) }
         guard (1...limits.waitsPerSuspension).contains(command.names.count),
             Set(command.names.map { Array($0.utf8) }).count == command.names.count,
-            command.names.allSatisfy({ checkpoint($0, of: place.task, step: place.step)?.hasWait == true })
+            command.names.allSatisfy({ checkpoint($0, of: place.task, step: place.step)?.isOrWasWait == true })
         else { return .rejected(.invalid(field: "wait")) }
         var (record, job) = job(at: place)
         let spec = spec(of: place.task)
@@ -172,6 +172,8 @@ extension ClusterState {
 }
 
 extension CheckpointRecord {
+    fileprivate var isOrWasWait: Bool { hasWait || replacesWait }
+
     fileprivate mutating func decide(_ outcome: ClusterState.WaitOutcome) {
         details.contentCode = .value
         wait.children = []

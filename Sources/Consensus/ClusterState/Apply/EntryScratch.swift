@@ -15,7 +15,7 @@ struct EntryScratch: Sendable {
     var changedStreams: [TaskKey] = []
     var payloads: [BroughtPayload] = []
     var journal = JournalChanges()
-    var handedLease: StateHash?
+    var newLeases: [StateHash] = []
     var totals: TotalsRecord?
     var movesLeft = 0
     var assignmentsLeft = 0
@@ -34,7 +34,7 @@ struct EntryScratch: Sendable {
         changedStreams = []
         payloads = []
         journal = JournalChanges()
-        handedLease = nil
+        newLeases = []
         totals = nil
     }
 }

@@ -1130,6 +1130,12 @@ public nonisolated struct CheckpointRecord: @unchecked Sendable {
     set {_uniqueStorage()._followsDroppedMessage = newValue}
   }
 
+  /// A checkpoint has ended a wait of this name, as a join does (since 13).
+  public var replacesWait: Bool {
+    get {_storage._replacesWait}
+    set {_uniqueStorage()._replacesWait = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2569,7 +2575,7 @@ nonisolated extension ChildSpawned: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0\u{1}wait\0\u{1}message\0\u{1}child\0\u{3}rejected_by\0\u{3}is_expired\0\u{3}is_discarded\0\u{4}M\u{3}follows_dropped_message\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0\u{1}wait\0\u{1}message\0\u{1}child\0\u{3}rejected_by\0\u{3}is_expired\0\u{3}is_discarded\0\u{4}M\u{3}follows_dropped_message\0\u{4}d\u{1}replaces_wait\0")
 
   fileprivate class _StorageClass {
     var _value: Payload? = nil
@@ -2588,6 +2594,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _isExpired: Bool = false
     var _isDiscarded: Bool = false
     var _followsDroppedMessage: Bool = false
+    var _replacesWait: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2614,6 +2621,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       _isExpired = source._isExpired
       _isDiscarded = source._isDiscarded
       _followsDroppedMessage = source._followsDroppedMessage
+      _replacesWait = source._replacesWait
     }
   }
 
@@ -2648,6 +2656,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isExpired) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._isDiscarded) }()
         case 220: try { try decoder.decodeSingularBoolField(value: &_storage._followsDroppedMessage) }()
+        case 320: try { try decoder.decodeSingularBoolField(value: &_storage._replacesWait) }()
         default: break
         }
       }
@@ -2708,6 +2717,9 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._followsDroppedMessage != false {
         try visitor.visitSingularBoolField(value: _storage._followsDroppedMessage, fieldNumber: 220)
       }
+      if _storage._replacesWait != false {
+        try visitor.visitSingularBoolField(value: _storage._replacesWait, fieldNumber: 320)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2733,6 +2745,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._isExpired != rhs_storage._isExpired {return false}
         if _storage._isDiscarded != rhs_storage._isDiscarded {return false}
         if _storage._followsDroppedMessage != rhs_storage._followsDroppedMessage {return false}
+        if _storage._replacesWait != rhs_storage._replacesWait {return false}
         return true
       }
       if !storagesAreEqual {return false}
