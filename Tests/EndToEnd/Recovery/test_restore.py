@@ -1,6 +1,7 @@
 """A cluster continues from a backup or from a lagging voter, beside a database that has survived."""
 
 import copy
+import secrets
 import shutil
 
 import pytest
@@ -20,8 +21,10 @@ def recover(cluster, backup):
     config = ["--config", directory / "amas.yaml"]
     if backup:
         shutil.rmtree(directory / "data")
-        command = "backup", "restore", backup, "--allow-connected-nodes"
-        output = execute(cluster.amas, *command, *config, env=cluster.environment)
+        command = "backup", "restore", "-", "--allow-connected-nodes"
+        with backup.open("rb") as source:
+            output = execute(cluster.amas, *command, *config, env=cluster.environment, stdin=source)
+        assert not list(directory.glob(".amas-restore-*"))
         assert "stay finished: 6" in output
         assert "task.delete" not in output
     else:
@@ -48,6 +51,8 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
     parents.work("wait", parent, name="join", children=[child["task_id"]])
     parents.work("complete", parent, wait=["join"])
     deleted, running = agent.start(), parents.start()
+    # This value is in the payload store, so a restore fails unless it reads the backup again.
+    parents.work("checkpoint", running, name="payload", value=secrets.token_hex(10_000))
     chats = same, changed, erased, created = [Chat(cluster) for _ in range(4)]
     for chat in same, changed, erased:
         chat.turn("old")

@@ -98,8 +98,10 @@ struct BackupCommand: ParsableCommand {
 
         func run() async throws {
             let node = try options.load()
-            var payloads = BackupPayloads(file, supporting: node.machineVersion)
-            let state = try BackupCommand.read(file, supporting: node.machineVersion) { payloads.keepIfNeeded($0) }
+            let payloads: BackupPayloads? = try CommandFailure.reporting {
+                dryRun ? nil : try BackupPayloads(file, dataDirectory: node.dataFolder, supporting: node.machineVersion)
+            }
+            let state = try BackupCommand.read(file, supporting: node.machineVersion) { try payloads?.keepIfNeeded($0) }
             let findings = try await RestoreTarget(
                 backup: state, node: node, allowsMissingHistory: allowMissingHistory,
                 allowsConnectedNodes: allowConnectedNodes
@@ -110,7 +112,7 @@ struct BackupCommand: ParsableCommand {
             if finished > 0 {
                 Terminal.output("tasks that have finished since the backup and stay finished: \(finished)")
             }
-            guard !dryRun else { return }
+            guard let payloads else { return }
             let server = node.raftServer()
             let address = server.peers[node.node] ?? server.advertised ?? server.listen
             var refounding = Refounding(
@@ -130,11 +132,16 @@ struct BackupCommand: ParsableCommand {
     }
 
     private static func read(
-        _ path: String, supporting version: UInt32, keeping keep: ([BroughtPayload]) -> Void
+        _ path: String, supporting version: UInt32, keeping keep: (ArraySlice<UInt8>) throws -> Void
     ) throws(CommandFailure) -> ClusterState {
         let input = InputParts(path)
         var reader = BackupReader(supporting: version)
-        while let part = try input.next() { keep(try CommandFailure.reporting { try reader.append(part) }) }
+        while let part = try input.next() {
+            try CommandFailure.reporting {
+                try reader.append(part)
+                try keep(part)
+            }
+        }
         return try CommandFailure.reporting { try reader.finish() }
     }
 }
