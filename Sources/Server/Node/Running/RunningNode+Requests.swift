@@ -30,6 +30,7 @@ extension RunningNode {
         reload: () throws(CommandFailure) -> NodeConfiguration,
         started: (RunningNode) async throws(CommandFailure) -> Void
     ) async throws(CommandFailure) -> Ending {
+        Allocator.purgeInBackground()
         let node = try await make(configuration, wishes: signals.continuation)
         try await node.start()
         try await started(node)
