@@ -166,6 +166,64 @@ struct FoldingTests {
         #expect(cluster.state.historyLimitBytes == 24 << 30)
     }
 
+    @Test("an explicit disk budget that equals the default outlasts the first fold")
+    mutating func explicitBudget() throws {
+        try limit { $0.resolvedHistoryLimitBytes = 24 << 30 }
+        try cluster.propose(.historiesFolded(.with { $0.volumeBytes = 20 << 30 }))
+        #expect(cluster.state.historyLimitBytes == 24 << 30)
+    }
+
+    @Test("a conversation is charged only for the checkpoints that it keeps of a folded turn")
+    mutating func chargeOfTurn() throws {
+        try cluster.sendTurn("a")
+        let holder = try cluster.leaseTurn()
+        try store(ConversationLimits.checkpointsPerTurn, of: 400, by: holder)
+        try store(20, of: 5_000, prefix: "omitted", by: holder)
+        try cluster.requestApproval("pay", by: holder)
+        var plain = cluster
+        try plain.cancel("a")
+        try cluster.foldAll()
+        try cluster.cancel("a")
+        // The references to the slices take some bytes more.
+        let expected = plain.state.conversationBytes
+        #expect((expected..<expected + 30_000).contains(cluster.state.conversationBytes))
+    }
+
+    @Test("an awaited message may exceed the task's limits by a quarter", arguments: [true, false])
+    mutating func awaitedMessage(isSuspended: Bool) throws {
+        var limits = Limits.version1
+        limits.journalCheckpointsPerTask = 10
+        limits.checkpointBytesPerTask = 16_000
+        cluster = try Cluster.withConversations(limits: limits)
+        let holder = try start("a")
+        for number in 0..<8 { try cluster.save("c\(number)", String(repeating: "x", count: 1_900), by: holder) }
+        try cluster.request(.waiting("next", by: holder, topics: ["next"]))
+        if isSuspended { try cluster.request(.suspending(holder, for: ["next"])) }
+        let text = String(repeating: "x", count: 3_000)
+        #expect(try cluster.request(.sending("early", on: "other", to: "a")).rejection == .tooMany(limit: 9))
+        let tooLong = try cluster.request(.sending(text + text, on: "next", to: "a"))
+        #expect(tooLong.rejection == .tooLarge(limitBytes: 20_000))
+        #expect(try cluster.request(.sending(text, on: "next", to: "a")).rejection == nil)
+        #expect(try cluster.request(.sending("surplus", on: "next", to: "a")).rejection == .tooMany(limit: 9))
+        let receiver = isSuspended ? try cluster.lease() : holder
+        #expect(try cluster.request(.waiting("next", by: receiver)).outcome == .done(count: 1))
+    }
+
+    @Test("the readers of a folded task do not use the threads that wake it")
+    mutating func observers() async throws {
+        let holder = try start("a")
+        try store(3, of: 3_000, by: holder)
+        try suspend(holder)
+        try cluster.foldAll()
+        let state = cluster.readable
+        let source = try #require(state.payloadSource as? MemoryPayloads)
+        let task = key("a")
+        _ = try await state.onPayloadThread { state throws(PayloadError) in try state.unfoldCommand(for: [task]) }
+        #expect(source.observerJobs == 0)
+        _ = try await state.loadHistory(of: task)
+        #expect(source.observerJobs == 1)
+    }
+
     @Test("a user above the disk share still starts children, and compensates")
     mutating func workThatFreesSpace() throws {
         var spec = TaskSpec.simple

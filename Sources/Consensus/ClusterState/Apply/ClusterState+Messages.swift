@@ -42,15 +42,23 @@ extension ClusterState {
         guard spec(of: key).hasWorkerSteps else { return .unknownStep }
         // Its earlier messages are still in PostgreSQL, and this one must follow them.
         guard !record.hasRestore else { return .overloaded(retryAfterSeconds: 1) }
+        let length = command.value.length
+        let isSuspendedForIt = record.suspensions.contains { $0.topics.contains { Bytes.equal($0, command.topic) } }
         // A sender leaves the agent room to process what it has.
-        let rows = limits.journalCheckpointsPerTask / 10 * 9
-        guard record.checkpoints < rows else { return .tooMany(limit: UInt64(rows)) }
-        let bytes = limits.checkpointBytesPerTask / 16 * 15
-        guard record.checkpointBytes + command.value.length <= bytes else { return .tooLarge(limitBytes: bytes) }
-        // Only a message lets a task that waits for it finish, and so free its bytes.
-        if record.suspensions.contains(where: { $0.topics.contains { Bytes.equal($0, command.topic) } }) { return nil }
-        let rejection = admissionRejection(reserving: command.value.length, for: record.grant.user)
-        return rejection != nil && foldsHistories && hasOpenWait(on: command.topic, key, record) ? nil : rejection
+        var rejection = record.rejection(
+            ofMessageBytes: length, rows: limits.journalCheckpointsPerTask / 10 * 9,
+            bytes: limits.checkpointBytesPerTask / 16 * 15)
+        if rejection == nil, !isSuspendedForIt {
+            rejection = admissionRejection(reserving: length, for: record.grant.user)
+        }
+        guard rejection != nil, foldsHistories, isSuspendedForIt || hasOpenWait(on: command.topic, key, record) else {
+            return rejection
+        }
+        // Only a message lets a task that waits for it finish, and so free its bytes. A task above its limits opens no
+        // further wait, so the additional quarter is for those that are open.
+        return record.rejection(
+            ofMessageBytes: length, rows: limits.journalCheckpointsPerTask / 4 * 5,
+            bytes: limits.checkpointBytesPerTask / 4 * 5)
     }
 
     /// Whether a step that is not suspended waits for the topic, and has no message on it yet.
@@ -89,4 +97,11 @@ extension ClusterState {
     }
 
     func isTopic(_ text: String) -> Bool { (1...limits.topicBytes).contains(text.utf8.count) && !text.utf8.contains(0) }
+}
+
+extension TaskRecord {
+    fileprivate func rejection(ofMessageBytes length: UInt64, rows: UInt32, bytes: UInt64) -> Rejection? {
+        guard checkpoints < rows else { return .tooMany(limit: UInt64(rows)) }
+        return checkpointBytes + length <= bytes ? nil : .tooLarge(limitBytes: bytes)
+    }
 }

@@ -99,7 +99,7 @@ extension ClusterState {
         folded.omittedCheckpoints = copy.omittedCheckpoints
         guard !copy.checkpoints.isEmpty else { return folded }
         folded.part = bring(Data(CanonicalEncoder.bytes(of: copy)))
-        folded.packs = copy.payloadParts.distinctPayloads
+        folded.packs = copy.payloadParts.payloadShares
         return folded
     }
 

@@ -24,7 +24,9 @@ extension ClusterState {
     /// `withHistory` for a caller that must not block.
     public func loadHistory(of key: TaskKey) async throws(PayloadError) -> ClusterState {
         guard isFolded(key) else { return self }
-        return try await onPayloadThread { state throws(PayloadError) in try state.withHistory(of: key) }
+        return try await onPayloadThread(forObserver: true) { state throws(PayloadError) in
+            try state.withHistory(of: key)
+        }
     }
 
     /// The turn with its checkpoints. Blocks on the disk.

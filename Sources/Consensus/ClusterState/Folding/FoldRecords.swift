@@ -51,7 +51,7 @@ extension Settings {
     /// `historyLimitBytes` with its default, which is stored as 0 so that older versions can read the record.
     public var resolvedHistoryLimitBytes: UInt64 {
         get { historyLimitBytes == 0 ? defaultHistoryLimitBytes : historyLimitBytes }
-        set { historyLimitBytes = newValue == FoldLimits.defaultHistoryBytes && volumeBytes == 0 ? 0 : newValue }
+        set { historyLimitBytes = newValue }
     }
 
     var hasHistoryFields: Bool { historyLimitBytes > 0 || volumeBytes > 0 }
@@ -88,6 +88,13 @@ extension Sequence<PayloadPart> {
     var distinctPayloads: [PayloadPart] {
         var seen: Set<Data> = []
         return filter { seen.insert($0.sha256).inserted }.map { $0.slice(0..<0) }
+    }
+
+    /// Like `distinctPayloads`, but each counts only for the bytes that these parts use. Not for reading.
+    var payloadShares: [PayloadPart] {
+        var used: [Data: UInt64] = [:]
+        for part in self { used[part.sha256, default: 0] += part.storedBytes + part.foldedBytes }
+        return distinctPayloads.map { $0.slice(0..<Int(Swift.min($0.length, used[$0.sha256, default: 0]))) }
     }
 }
 

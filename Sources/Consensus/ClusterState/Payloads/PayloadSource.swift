@@ -12,12 +12,16 @@ public protocol PayloadSource: AnyObject, Sendable {
     func readPack(_ digest: StateHash) throws(PayloadError) -> [UInt8]
     /// Runs `body` where it may wait for a disk.
     func perform(_ body: @escaping @Sendable () -> Void)
+    /// Like `perform`, on other threads, so that clients who poll delay no task.
+    func performForObserver(_ body: @escaping @Sendable () -> Void)
     /// A source of what is here now, whatever this one drops later.
     func pinned() -> any PayloadSource
 }
 
 extension PayloadSource {
     public func readPack(_ digest: StateHash) throws(PayloadError) -> [UInt8] { try read(digest) }
+
+    public func performForObserver(_ body: @escaping @Sendable () -> Void) { perform(body) }
 
     /// For a source that drops nothing.
     public func pinned() -> any PayloadSource { self }
@@ -112,14 +116,16 @@ extension ClusterState {
     }
 
     /// Like `reading`, for work that is too long for the caller's thread even if its payloads are in memory.
+    /// - Parameter forObserver: whether no task waits for the result.
     public func onPayloadThread<Value: Sendable>(
-        _ body: @escaping @Sendable (ClusterState) throws(PayloadError) -> Value
+        forObserver: Bool = false, _ body: @escaping @Sendable (ClusterState) throws(PayloadError) -> Value
     ) async throws(PayloadError) -> Value {
         guard let payloadSource else { return try body(self) }
         let result: Result<Value, PayloadError> = await withCheckedContinuation { continuation in
-            payloadSource.perform {
+            let job: @Sendable () -> Void = {
                 continuation.resume(returning: Result { () throws(PayloadError) in try body(self) })
             }
+            if forObserver { payloadSource.performForObserver(job) } else { payloadSource.perform(job) }
         }
         return try result.get()
     }

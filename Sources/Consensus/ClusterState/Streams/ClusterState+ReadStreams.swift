@@ -31,7 +31,7 @@ extension ClusterState {
         -> [StreamChunk]
     {
         if let chunks = try? streamChunks(of: key, from: offset, bytes: bytes, within: .memory) { return chunks }
-        return try await onPayloadThread { state throws(PayloadError) in
+        return try await onPayloadThread(forObserver: true) { state throws(PayloadError) in
             try state.streamChunks(of: key, from: offset, bytes: bytes)
         }
     }

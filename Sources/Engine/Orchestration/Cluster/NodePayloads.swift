@@ -7,6 +7,7 @@ import WriteAheadLog
 final class NodePayloads: PayloadSource {
     /// Each caller waits for its read, so the callers bound the queue.
     private static let threads = BlockingThreads(name: "amas-payloads", threads: 4, waiting: .max)
+    private static let observerThreads = BlockingThreads(name: "amas-histories", threads: 2, waiting: .max)
     private let store: PayloadStore
     private let packs: Mutex<PackCache> = Mutex(PackCache())
 
@@ -39,6 +40,8 @@ final class NodePayloads: PayloadSource {
     }
 
     func perform(_ body: @escaping @Sendable () -> Void) { Self.threads.enqueue { _ in body() } }
+
+    func performForObserver(_ body: @escaping @Sendable () -> Void) { Self.observerThreads.enqueue { _ in body() } }
 
     func pinned() -> any PayloadSource { NodePayloads(store.pinned()) }
 

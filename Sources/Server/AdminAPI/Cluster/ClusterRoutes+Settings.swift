@@ -22,7 +22,9 @@ extension ClusterRoutes {
 
     /// `PATCH /api/v1/cluster/settings`: what the body has; `null` brings a default back, and 0 lifts the limit of a type.
     func changeSettings(_ call: Call) async throws(Problem) -> Answer {
-        let body = try object(call.body, fields: ClusterSetting.all.map(\.name) + [ClusterSetting.typeLimits, ClusterSetting.taskVisibility])
+        let body = try object(
+            call.body,
+            fields: ClusterSetting.all.map(\.name) + [ClusterSetting.typeLimits, ClusterSetting.taskVisibility])
         for _ in 0..<Self.settingsAttempts {
             let observed = try await newest().settings
             let command = SettingsChanged.with {
@@ -72,6 +74,12 @@ extension ClusterRoutes {
             guard setting.set(try number(setting.name, value), in: &command.settings) else {
                 throw .invalid(setting.name, "is too large")
             }
+        }
+        // A client may send back what it has read, also while the cluster cannot store this setting yet.
+        if !cluster.state.foldsHistories,
+            command.settings.historyLimitBytes == command.observed.resolvedHistoryLimitBytes
+        {
+            command.settings.historyLimitBytes = 0
         }
         if let value = body[ClusterSetting.taskVisibility] {
             guard value.isNull || ["all", "team"].contains(value.stringValue) else {

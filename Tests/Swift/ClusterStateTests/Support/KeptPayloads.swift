@@ -28,6 +28,7 @@ struct KeptPayloads {
 
 /// A node's payloads in memory.
 final class MemoryPayloads: PayloadSource, @unchecked Sendable {  // Each test uses its own, from one thread.
+    private(set) var observerJobs = 0
     var bytes: [StateHash: [UInt8]] = [:]
 
     func take(_ applied: Applied) {
@@ -42,4 +43,9 @@ final class MemoryPayloads: PayloadSource, @unchecked Sendable {  // Each test u
     }
 
     func perform(_ body: @escaping @Sendable () -> Void) { body() }
+
+    func performForObserver(_ body: @escaping @Sendable () -> Void) {
+        observerJobs += 1
+        body()
+    }
 }
