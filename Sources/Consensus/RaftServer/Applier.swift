@@ -82,18 +82,12 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         var covered: SnapshotDescriptor
         var crashes: CrashGuard
         let store: SnapshotStore
-        let limits: ServerLimits
         let logger: Logger
         let callbacks: Callbacks
-        private var entriesSinceSnapshot: UInt64 = 0
-        private var bytesSinceSnapshot = 0
-        /// Of the last one written here.
-        private var snapshotBytes = 0
+        private var schedule: SnapshotSchedule
         /// The size of each snapshot that was written, 0 where that failed, and how long it took.
         private let writing = Mailbox<(size: Int, milliseconds: UInt64)>()
-        private var earlySnapshotAt: MonotonicTime
         private var isWriting = false
-        private var hasFailed = false
 
         init(
             machine: Machine, covered: SnapshotDescriptor, crashes: CrashGuard, store: SnapshotStore,
@@ -103,10 +97,9 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             self.covered = covered
             self.crashes = crashes
             self.store = store
-            self.limits = limits
             self.logger = logger
             self.callbacks = callbacks
-            earlySnapshotAt = MonotonicTime.now.adding(milliseconds: limits.snapshotAfterMilliseconds)
+            schedule = SnapshotSchedule(limits: limits, now: .now)
         }
 
         /// Returns false once nothing more may be applied.
@@ -135,45 +128,37 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                 callbacks.halted(error)
                 return false
             }
+            var bytes = 0
             for entry in entries {
-                bytesSinceSnapshot += entry.sizeInBytes
+                bytes += entry.sizeInBytes
                 if entry.kind == .configuration, let membership = try? Membership(decoding: entry.data) {
                     covered.membership = membership
                 }
             }
-            entriesSinceSnapshot += UInt64(entries.count)
+            let microseconds = MonotonicTime.now.microseconds - start.microseconds
+            schedule.recordApplied(entries: entries.count, bytes: bytes, microseconds: microseconds)
             covered.position = LogPosition(index: last.index, term: last.term)
-            callbacks.applied(last.index, MonotonicTime.now.microseconds - start.microseconds)
+            callbacks.applied(last.index, microseconds)
             // Whoever has an outcome finds it among what is applied.
             callbacks.completed(completions)
             return true
         }
 
-        /// The payloads that only a further snapshot takes out of memory. A short entry can bring many, by a fold.
-        private var unsavedPayloadBytes: Int { entriesSinceSnapshot > 0 ? store.payloads.residentBytes : 0 }
-        private var hasManyPayloads: Bool { unsavedPayloadBytes > limits.snapshotAfterBytes / 10 }
-
         /// Nil unless a snapshot can become due without a further entry.
-        var nextSnapshotCheck: MonotonicTime? { hasManyPayloads ? MonotonicTime.now.adding(milliseconds: 1_000) : nil }
+        var nextSnapshotCheck: MonotonicTime? {
+            guard schedule.holdsMuchMemory(payloadBytes: store.payloads.residentBytes) else { return nil }
+            return MonotonicTime.now.adding(milliseconds: 1_000)
+        }
 
         /// The image is immutable: it is written beside while entries go on being applied.
         mutating func snapshotIfDue() {
             let now = MonotonicTime.now
             if isWriting, let written = writing.take(until: MonotonicTime(microseconds: 0))?.last {
                 isWriting = false
-                snapshotBytes = written.size
-                hasFailed = written.size == 0
-                earlySnapshotAt = now.adding(
-                    milliseconds: max(limits.snapshotAfterMilliseconds, 33 * written.milliseconds))
+                schedule.recordWritten(size: written.size, milliseconds: written.milliseconds, now: now)
             }
-            // After a failure the payloads are still in memory, and must not cause a new attempt at once.
-            let bytes = max(bytesSinceSnapshot, hasFailed ? 0 : unsavedPayloadBytes)
-            let isLong = entriesSinceSnapshot >= limits.snapshotAfterEntries || bytes >= limits.snapshotAfterBytes
-            let isEarly =
-                now >= earlySnapshotAt && (entriesSinceSnapshot >= limits.snapshotAfterEntries / 10 || hasManyPayloads)
-            guard !isWriting, isEarly || isLong && bytes >= snapshotBytes / 4 else { return }
-            entriesSinceSnapshot = 0
-            bytesSinceSnapshot = 0
+            guard !isWriting, schedule.isDue(payloadBytes: store.payloads.residentBytes, now: now) else { return }
+            schedule.reset()
             isWriting = true
             let (image, descriptor, mark) = (machine.image(), covered, store.payloads.mark())
             let (store, writing, logger, callbacks) = (store, writing, logger, callbacks)
@@ -209,8 +194,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                 return false
             }
             covered = stored.descriptor
-            entriesSinceSnapshot = 0
-            bytesSinceSnapshot = 0
+            schedule.reset()
             callbacks.installed(stored.descriptor, machine.clusterTimeMicroseconds)
             return true
         }

@@ -13,10 +13,18 @@ extension RaftLoop {
             return
         }
         storedSnapshot = stored
-        let through = max(
+        let usual = max(
             lastDispensable(behind: index, share: 1), min(lastDispensable(behind: index, share: 10), heldByAll),
             raft.firstIndex.previous)
+        let through = catchUp.snapshots.isEmpty ? usual : compactionPoint(behind: index, usual: usual)
         step(.snapshotSaved(stored.descriptor, compactThrough: through))
+    }
+
+    private func compactionPoint(behind index: LogIndex, usual: LogIndex) -> LogIndex {
+        var matches: [NodeID: LogIndex] = [:]
+        for peer in raft.peers where reachable.contains(peer.id) { matches[peer.id] = peer.match }
+        let earliest = raft.start(of: index, maximumBytes: limits.catchUpBytes).previous
+        return catchUp.compactionPoint(usual: usual, earliest: earliest, matches: matches)
     }
 
     /// The last entry outside the retention limits, divided by `share`.
@@ -45,6 +53,7 @@ extension RaftLoop {
         lastSnapshotStream += 1
         let stream = SnapshotSender.Stream(peer: peer, number: lastSnapshotStream)
         snapshotStreams[peer] = stream
+        catchUp.snapshots[peer] = storedSnapshot.descriptor.position.index
         ports.startSnapshot(stream, storedSnapshot, raft.standing.term)
     }
 
@@ -52,6 +61,7 @@ extension RaftLoop {
     func snapshotSent(_ stream: SnapshotSender.Stream, succeeded: Bool) {
         guard snapshotStreams[stream.peer] == stream else { return }
         snapshotStreams[stream.peer] = nil
+        if !succeeded { catchUp.snapshots[stream.peer] = nil }
         step(.snapshotSent(to: stream.peer, succeeded: succeeded))
     }
 

@@ -84,6 +84,7 @@ final class RaftLoop {
     var receivedSnapshot: SnapshotStore.Stored?
     /// The stream that counts for each member, and the number of the last one.
     var snapshotStreams: [NodeID: SnapshotSender.Stream] = [:]
+    var catchUp: CatchUpRetention = CatchUpRetention()
     var lastSnapshotStream: UInt64 = 0
     var remoteReads: [UInt64: RemoteRead] = [:]
     var readTokens: UInt64 = 0

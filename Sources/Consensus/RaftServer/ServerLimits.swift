@@ -24,12 +24,16 @@ public struct ServerLimits: Sendable {
     /// again. A large state waits until the log has brought a quarter of its size, or writing it would cost more than it saves.
     public var snapshotAfterEntries: UInt64 = 20_000
     public var snapshotAfterBytes = 64 << 20
+    /// The time spent applying counts too, because one entry can have many commands.
+    public var snapshotAfterApplyMilliseconds: UInt64 = 1_000
     /// A tenth of those entries is enough after this long, if writing snapshots stays at about 3 % of the time.
     public var snapshotAfterMilliseconds: UInt64 = 30_000
     /// Kept in the log behind a snapshot, and in memory, so that a member that lags a little needs no snapshot. Whichever is
     /// less, and a tenth of it while no member lags.
     public var retainedEntries: UInt64 = 20_000
     public var retainedBytes = 64 << 20
+    /// Replaces both on a leader, for a member that catches up from a snapshot.
+    var catchUpBytes: Int { 4 * retainedBytes }
     public var snapshotChunkBytes = 256 << 10
     /// What all snapshots together that are on their way to other members may take of the network and of the disk.
     public var snapshotBytesPerSecond = 64 << 20

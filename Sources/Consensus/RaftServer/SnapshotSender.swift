@@ -146,7 +146,7 @@ final class SnapshotSender: Sendable {
                 bytes =
                     offset < file.length
                     ? try file.read(at: offset, count: min(limits.snapshotChunkBytes, file.length - offset))
-                    : try payloads.read(at: offset - file.length, count: limits.snapshotChunkBytes)
+                    : try payloads.nextChunk(at: offset - file.length, limit: limits.snapshotChunkBytes)
             } catch {
                 logger.error("cannot read a snapshot", metadata: ["error": "\(error)"])
                 return false

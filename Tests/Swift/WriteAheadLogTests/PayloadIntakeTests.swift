@@ -41,6 +41,23 @@ struct PayloadIntakeTests {
         #expect(again.missing(of: manifest) == 0 && (1...10).allSatisfy { again.has($0) })
     }
 
+    @Test(
+        "chunks grow for a receiver that lacks everything, and carry little that a receiver has",
+        arguments: [([Int](), [100, 200, 400, 300]), ([1, 3, 4, 6, 7, 8, 10], [100, 100, 100])])
+    func chunkSizes(present: [Int], expected: [Int]) throws {
+        let store = try PayloadStore.open(in: VirtualDisk())
+        store.put(present)
+        var intake = try PayloadIntake(manifest, of: 9, into: store)
+        var view = view
+        var sizes: [Int] = []
+        while let offset = intake.nextOffset {
+            let bytes = try view.nextChunk(at: offset, limit: 400)
+            sizes.append(bytes.count)
+            try intake.take(bytes[...], at: offset)
+        }
+        #expect(sizes == expected)
+    }
+
     @Test("what is on the disk or in memory is not asked for, and is durable in the end")
     func partlyHere() throws {
         let disk = VirtualDisk()

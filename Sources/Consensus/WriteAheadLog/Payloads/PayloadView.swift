@@ -5,6 +5,8 @@ public struct PayloadView: Sendable {
     private let store: PayloadStore
     /// The payload that was read last: chunks are smaller than payloads, and a payload is checked only as a whole.
     private var last: (place: Int, bytes: [UInt8])?
+    /// What `nextChunk` has returned since the receiver last skipped something.
+    private var run: Range<Int> = 0..<0
 
     init(manifest: PayloadManifest, places: [PayloadStore.Place], store: PayloadStore) {
         precondition(places.count == manifest.entries.count, "each payload is somewhere")
@@ -22,6 +24,16 @@ public struct PayloadView: Sendable {
             let start = offset + bytes.count - manifest.offset(of: place)
             bytes.append(contentsOf: payload[start...].prefix(count - bytes.count))
         }
+        return bytes
+    }
+
+    /// Like `read`, for a receiver that may have the following payloads already. A chunk ends with its first payload after
+    /// a skip, and grows while the receiver skips nothing.
+    public mutating func nextChunk(at offset: Int, limit: Int) throws(PayloadStoreError) -> [UInt8] {
+        guard let place = manifest.place(at: offset) else { return [] }
+        if offset != run.upperBound { run = offset..<offset }
+        let bytes = try read(at: offset, count: min(limit, manifest.offset(of: place + 1) - offset + run.count))
+        run = run.lowerBound..<offset + bytes.count
         return bytes
     }
 

@@ -34,6 +34,8 @@ extension NodeConfiguration {
         server.limits.snapshotBytesPerSecond = snapshotBytesPerSecond
         (server.limits.retainedEntries, server.limits.snapshotAfterEntries) = (logEntries, logEntries)
         (server.limits.retainedBytes, server.limits.snapshotAfterBytes) = (logBytes, logBytes)
+        // An operator who allows more entries between snapshots accepts a longer replay.
+        server.limits.snapshotAfterApplyMilliseconds *= max(1, logEntries / ServerLimits().snapshotAfterEntries)
         return server
     }
 

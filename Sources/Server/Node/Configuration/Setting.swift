@@ -104,7 +104,7 @@ public struct Setting: Sendable {
             meaning:
                 """
                 Like cluster.log_entries, in megabytes; the lower limit applies. Up to twice this amount is held in \
-                memory.
+                memory, and five times on a leader while a member catches up from a snapshot.
                 """
         ),
         Setting(

@@ -31,6 +31,7 @@ struct ReplicationMember: AsyncParsableCommand {
         configuration.makesFolder = true
         if keepsLog {
             (configuration.limits.snapshotAfterEntries, configuration.limits.snapshotAfterBytes) = (.max, .max)
+            configuration.limits.snapshotAfterApplyMilliseconds = .max
         }
         configuration.realtimePriority = 10
         let server = try RaftServer.open(
