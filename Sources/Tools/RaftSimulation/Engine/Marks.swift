@@ -15,7 +15,7 @@ struct Marks {
         case versionRaised, upgradeRequired
         case entriesTruncated, priorTermCommitted
         case writeAcknowledged, readAnswered, outcomeUnknown, taskCompleted
-        case jobCompleted, leaseExpired, staleLeaseRefused, waitEnded, stepSuspended
+        case jobCompleted, leaseExpired, staleLeaseRefused, waitEnded, stepSuspended, stepHandedOff
         case turnCommitted, tokenUsed, reportAccepted, conversationLoaded, conversationLossAccepted, conversationDeleted
         case clockJumped, clockOutvoted, clockHandover, clockJumpLogged
     }

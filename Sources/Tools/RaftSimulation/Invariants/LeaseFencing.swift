@@ -7,6 +7,7 @@ import SwiftProtobuf
 /// A child starts once, and a wait ends once and only after what it waits for.
 struct LeaseFencing {
     private var live: Set<Data> = []
+    private var usedOffers: Set<UInt64> = []
     private var checkpointed: Set<String> = []
     private var completed: Set<String> = []
     private var emitted: Set<String> = []
@@ -23,6 +24,13 @@ struct LeaseFencing {
         let endings: [EventKind] = [.taskCompleted, .taskFailed, .taskCancelled]
         let ended = applied.events.filter { endings.contains($0.kind) }.map(\.record.taskID)
         defer { finished.formUnion(ended) }
+        if command.hasHandOff, !applied.newLeases.isEmpty {
+            guard usedOffers.insert(command.handOff.offer.number).inserted else {
+                throw Violation("LeaseFencing", "an offer gets a second step at \(applied.index)")
+            }
+            live.formUnion(command.handOff.leaseSha256)
+            return .stepHandedOff
+        }
         guard case .batch(let outcomes) = applied.outcome else {
             return try check(command, applied.outcome, at: applied.index)
         }

@@ -107,9 +107,11 @@ extension Process {
     private func encode(
         _ body: Command.OneOf_Body, session: Envelope.Session?, sequence: UInt64, floor: UInt64
     ) -> [UInt8] {
+        var command = Command(body)
+        if case .submitTask = body, sequence.isMultiple(of: 2), let claim = waitingClaim { command.handOff = claim }
         guard
             let envelope = try? Envelope(
-                command: Command(body), session: session, sequence: sequence, floor: floor, tenant: "default")
+                command: command, session: session, sequence: sequence, floor: floor, tenant: "default")
         else { preconditionFailure("the workload's commands are small") }
         return envelope.encoded()
     }

@@ -40,6 +40,18 @@ extension Process {
         }
     }
 
+    /// The same for several entries and on all nodes, so that offers are repeated and come late.
+    var waitingClaim: JobsClaimed? {
+        guard machine.supportsBatches, let node = machine.nodes.first else { return nil }
+        var claim = claim
+        claim.offer.number = machine.index.rawValue / 32 + 1
+        claim.offer.nodeID = node.id.rawValue
+        claim.offer.bootID = node.record.bootID
+        let digest: [UInt64] = [0, 0, 0, claim.offer.number]
+        claim.leaseSha256 = [digest.withUnsafeBytes { Data($0) }]
+        return claim
+    }
+
     /// First a checkpoint, whose value differs between nodes, and then the result.
     private func nextReport(_ holder: StepHolder) -> Command.OneOf_Body {
         guard let key = TaskKey(tenant: "default", id: holder.taskID), machine.checkpoint("c", of: key, step: 0) != nil
