@@ -24,6 +24,8 @@ package final class APIContext: Sendable {
     package let condition = ServerCondition()
     /// The bytes of the large values that requests hold.
     let valueMemory: FairSemaphore
+    /// Lets one request with several large values at a time exceed `valueMemory`.
+    let valueOverdraft: FairSemaphore
     /// The requests that wait under `Prefer: wait`.
     package let waits = Waits()
     /// The threads that serve connections. `APIServer.stop` shuts them down.
@@ -52,6 +54,7 @@ package final class APIContext: Sendable {
         valueMemory = FairSemaphore(
             capacity: configuration.limits.valueBytesInFlight, reserve: configuration.limits.valueBytesInFlight / 4,
             waitingLimit: max(1, configuration.limits.requestsInFlight / 4))
+        valueOverdraft = FairSemaphore(capacity: 1, waitingLimit: max(1, configuration.limits.requestsInFlight))
         origins = CrossOrigin(allowed: configuration.allowedOrigins)
         eventLoops = MultiThreadedEventLoopGroup(numberOfThreads: configuration.eventLoops)
         rates = RateLimiter(

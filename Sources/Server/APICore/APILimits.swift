@@ -33,7 +33,7 @@ public struct APILimits: Sendable {
 
     // MARK: Requests
 
-    /// Requests being worked on; beyond it 503. Probes are exempt.
+    /// Requests being worked on, as a `SharedLimit`; beyond a user's share 503. Probes are exempt.
     public var requestsInFlight = 4_096
     public var bodyBytes = 1 << 20
     /// Of a question to a model: a million tokens and more.
@@ -51,7 +51,7 @@ public struct APILimits: Sendable {
     public var queryItems = 32
     /// The most that `Prefer: wait` can ask for.
     public var waitSeconds: UInt64 = 30
-    /// Requests that wait for a task; beyond it they are answered at once.
+    /// Requests that wait for a task, as a `SharedLimit`; beyond a user's share they are answered at once.
     public var waiters = 2_048
     public var idempotencyKeyBytes = 255
 

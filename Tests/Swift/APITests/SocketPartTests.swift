@@ -97,6 +97,23 @@ struct SocketPartTests {
         #expect(clients.arrive(at: 100) == .tooFast)
     }
 
+    @Test("one creator's tokens leave places to those of another, and both leave places to users")
+    func tokenShares() {
+        var limits = APILimits()
+        limits.sockets = 200
+        var clients = EventClients(limits: limits, now: 0)
+        var totals: [Int] = []
+        for creator in ["ann", "bob"] {
+            while clients.enter("token of \(creator)", token: (creator, 200)) == nil {}
+            totals.append(clients.count)
+        }
+        #expect(totals == [180, 185])
+        clients.leave("token of bob", tokenCreator: "bob")
+        #expect(clients.enter("token of ann", token: ("ann", 200)) == .nodeFull)
+        #expect(clients.enter("token of bob", token: ("bob", 200)) == nil)
+        #expect(clients.enter("ann") == nil)
+    }
+
     @Test("a subscription carries its resume point")
     func resumePoint() {
         var session = WebSocketSession(limits: APILimits(), permissions: [.readTasks], now: 0)

@@ -28,10 +28,14 @@ public final class FairSemaphore: Sendable {
         var free: Int
         var freeReserve: Int
 
+        func fitsReserve(_ weight: Int, of owner: String) -> Bool {
+            queue.held(by: owner) + weight <= freeReserve - weight
+        }
+
         mutating func grantNext() -> (Waiter, Permit)? {
             guard let first = queue.first() else { return nil }
             let fits: Bool = first.element.weight <= free
-            let next = fits ? first : queue.first { queue.held(by: $0) + $1.weight <= freeReserve - $1.weight }
+            let next = fits ? first : queue.first { fitsReserve($1.weight, of: $0) }
             guard let (owner, waiter) = next else { return nil }
             queue.start(owner, weight: waiter.weight)
             if fits { free -= waiter.weight } else { freeReserve -= waiter.weight }
@@ -84,6 +88,19 @@ public final class FairSemaphore: Sendable {
         // A cancelled request may have held up others. The handler runs under a lock of its task, and must not resume them.
         if case .failure(.cancelled) = result { change { _ in } }
         return try result.get()
+    }
+
+    /// Takes more for an owner who must not wait, because it holds a permit already. Nil if the weight does not fit.
+    /// - Parameter overdraws: takes it even then. Until it is released, others get only the reserve.
+    func acquireAtOnce(_ weight: Int, for owner: String, overdraws: Bool) -> Permit? {
+        state.withLock { state in
+            let fits: Bool = weight <= state.free
+            let isFromReserve: Bool = !fits && state.fitsReserve(weight, of: owner)
+            guard fits || isFromReserve || overdraws else { return nil }
+            state.queue.hold(weight, for: owner)
+            if isFromReserve { state.freeReserve -= weight } else { state.free -= weight }
+            return Permit(owner: owner, weight: weight, isFromReserve: isFromReserve)
+        }
     }
 
     public func release(_ permit: Permit) {

@@ -11,38 +11,38 @@ public final class RequestMemory: Sendable {
     private static let longestWait: Duration = .seconds(5)
 
     private struct State {
-        var permits: [FairSemaphore.Permit] = []
+        var permits: [(FairSemaphore, FairSemaphore.Permit)] = []
+        /// The wait for the right to overdraw, which the concurrent parts of a request share.
+        var overdrawing: Task<Bool, Never>?
         var hasEnded: Bool = false
     }
 
     private let pool: FairSemaphore
+    private let overdraft: FairSemaphore
     private let owner: String
     private let state: Mutex<State> = Mutex(State())
 
-    public init(in pool: FairSemaphore, for owner: String) {
+    /// - Parameter overdraft: has one permit for each request that may exceed the pool.
+    public init(in pool: FairSemaphore, overdraft: FairSemaphore, for owner: String) {
         self.pool = pool
+        self.overdraft = overdraft
         self.owner = owner
     }
 
     /// False if the memory did not become free in time.
     ///
-    /// Only a request's first large value counts. Requests that waited while they held memory would block each other.
+    /// Requests that waited for the pool while they held part of it would block each other. So a request whose further
+    /// value does not fit waits for the right to overdraw the pool, and the request that has this right never waits.
     public func reserve(_ bytes: Int) async -> Bool {
-        guard bytes > Self.smallBytes, state.withLock({ $0.permits.isEmpty }) else { return true }
-        let acquisition = Task { try? await pool.acquire(bytes, for: owner) }
-        let timeout = Task {
-            try? await Task.sleep(for: Self.longestWait)
-            acquisition.cancel()
+        guard bytes > Self.smallBytes else { return true }
+        if state.withLock({ $0.permits.isEmpty }) { return await wait(for: bytes, at: pool) }
+        if take(bytes, overdraws: false) { return true }
+        let overdrawing: Task<Bool, Never> = state.withLock { state in
+            let task: Task<Bool, Never> = state.overdrawing ?? Task { await self.wait(for: 1, at: self.overdraft) }
+            state.overdrawing = task
+            return task
         }
-        defer { timeout.cancel() }
-        guard let permit = await acquisition.value else { return false }
-        let hasEnded = state.withLock { state in
-            state.permits.append(permit)
-            return state.hasEnded
-        }
-        // A task that the request has started can outlive it.
-        if hasEnded { end() }
-        return true
+        return take(bytes, overdraws: await overdrawing.value)
     }
 
     /// Call it once the response is written.
@@ -51,6 +51,33 @@ public final class RequestMemory: Sendable {
             defer { state = State(hasEnded: true) }
             return state.permits
         }
-        permits.forEach(pool.release)
+        for (semaphore, permit) in permits { semaphore.release(permit) }
+    }
+
+    private func take(_ bytes: Int, overdraws: Bool) -> Bool {
+        guard let permit = pool.acquireAtOnce(bytes, for: owner, overdraws: overdraws) else { return false }
+        keep(permit, of: pool)
+        return true
+    }
+
+    private func wait(for weight: Int, at semaphore: FairSemaphore) async -> Bool {
+        let acquisition = Task { try? await semaphore.acquire(weight, for: owner) }
+        let timeout = Task {
+            try? await Task.sleep(for: Self.longestWait)
+            acquisition.cancel()
+        }
+        defer { timeout.cancel() }
+        guard let permit = await acquisition.value else { return false }
+        keep(permit, of: semaphore)
+        return true
+    }
+
+    private func keep(_ permit: FairSemaphore.Permit, of semaphore: FairSemaphore) {
+        let hasEnded = state.withLock { state in
+            state.permits.append((semaphore, permit))
+            return state.hasEnded
+        }
+        // A task that the request has started can outlive it.
+        if hasEnded { end() }
     }
 }

@@ -27,26 +27,35 @@ struct Responder: RequestHandler {
         let busy = context.condition.enter()
         metrics.activeRequests.add(1)
         var isAtWork = true
-        defer { if isAtWork { endWork() } }
+        var countedUser: String?
+        defer { if isAtWork { endWork(of: countedUser) } }
         var call = makeCall(request.head, channel)
         var answer: Answer
         var heldBytes = 0
-        defer { if heldBytes > 0 { context.condition.holdBodyBytes(-heldBytes) } }
+        defer {
+            if heldBytes > 0 { context.condition.bodyBytes.withLock { $0.release(heldBytes, of: call.shareOwner) } }
+        }
         var memory: RequestMemory?
         defer { memory?.end() }
         do {
             switch try await admit(&call, busy: busy) {
             case .answered(let early): answer = early
             case .route(let route):
+                if !route.isProbe {
+                    try takeShare(for: call.shareOwner)
+                    countedUser = call.shareOwner
+                }
                 startSpan(&call, since: start)
                 if !route.traits.isProxied, let caller = call.principal {
-                    memory = RequestMemory(in: context.valueMemory, for: caller.name)
+                    memory = RequestMemory(in: context.valueMemory, overdraft: context.valueOverdraft, for: caller.name)
                 }
                 try await readBody(route, request, &call, writer, channel, memory, heldBytes: &heldBytes)
                 let complete = call
                 let handle = { [memory] in
                     try await LogContext.with(requestID: complete.requestID, trace: complete.trace) {
-                        try await RequestMemory.$current.withValue(memory) { try await route.handler(complete) }
+                        try await Waits.$owner.withValue(complete.shareOwner) {
+                            try await RequestMemory.$current.withValue(memory) { try await route.handler(complete) }
+                        }
                     }
                 }
                 let watchesClient = route.traits.endsWithClient && call.requestClass == .waiting
@@ -66,7 +75,7 @@ struct Responder: RequestHandler {
         if answer.stream != nil { call.requestClass = .waiting }
         if answer.isForListener {
             isAtWork = false
-            endWork()
+            endWork(of: countedUser)
         }
         // What is streamed is told of at its end.
         if answer.stream == nil { tell(call, answer, since: start) }
@@ -75,7 +84,20 @@ struct Responder: RequestHandler {
         try await writer.write(response: head, body: body(of: answer, call, channel))
     }
 
-    private func endWork() {
+    private func takeShare(for user: String) throws(Problem) {
+        let limit: Int = limits.requestsInFlight
+        guard context.condition.requests.withLock({ $0.take(for: user, limit: limit, reserve: limit) }) else {
+            throw refuseAsBusy()
+        }
+    }
+
+    private func refuseAsBusy() -> Problem {
+        metrics.refusals.with("in_flight").increment()
+        return Problem(.overloaded, "this node has reached its limit of \(limits.requestsInFlight) requests in flight")
+    }
+
+    private func endWork(of user: String?) {
+        if let user { context.condition.requests.withLock { $0.release(of: user) } }
         context.condition.leave()
         metrics.activeRequests.add(-1)
     }
@@ -115,11 +137,7 @@ struct Responder: RequestHandler {
         call.bind(to: route)
         let prefersWait = route.traits.requestClass == .immediate && (try? call.wait(limits: limits)) != nil
         call.requestClass = prefersWait ? .waiting : route.traits.requestClass
-        guard busy <= limits.requestsInFlight || route.isProbe else {
-            metrics.refusals.with("in_flight").increment()
-            throw Problem(
-                .overloaded, "this node has reached its limit of \(limits.requestsInFlight) requests in flight")
-        }
+        guard busy <= SharedLimit(limits.requestsInFlight).capacity || route.isProbe else { throw refuseAsBusy() }
         try await identify(route, &call)
         call.rate = context.rates.admit(call, to: route)
         try requireRate(call)
@@ -239,10 +257,14 @@ struct Responder: RequestHandler {
         try await invite(bodyOf: call, writer)
         var body: [UInt8] = []
         body.reserveCapacity(length ?? 0)
+        var isReserved: Bool = length != nil
         for try await buffer in request.body {
             guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit, route) }
-            if route.traits.isProxied { try hold(buffer.readableBytes, in: &heldBytes) }
-            if length == nil, body.count > RequestMemory.smallBytes { try await reserve(limit, in: memory) }
+            if route.traits.isProxied { try hold(buffer.readableBytes, for: call.shareOwner, in: &heldBytes) }
+            if !isReserved, body.count > RequestMemory.smallBytes {
+                try await reserve(limit, in: memory)
+                isReserved = true
+            }
             body.append(contentsOf: buffer.readableBytesView)
         }
         call.body = body
@@ -272,9 +294,12 @@ struct Responder: RequestHandler {
     }
 
     /// A proxied body stays in memory until its response ends, which can take minutes.
-    private func hold(_ count: Int, in heldBytes: inout Int) throws(Problem) {
-        heldBytes += count
-        guard context.condition.holdBodyBytes(count) > limits.promptBytesInFlight else { return }
+    private func hold(_ count: Int, for user: String, in heldBytes: inout Int) throws(Problem) {
+        let limit: Int = limits.promptBytesInFlight
+        if context.condition.bodyBytes.withLock({ $0.take(count, for: user, limit: limit, reserve: limit / 4) }) {
+            heldBytes += count
+            return
+        }
         metrics.refusals.with("in_flight").increment()
         var problem = Problem(
             .overloaded,
@@ -375,4 +400,9 @@ struct Responder: RequestHandler {
         case .nothing: return .debug
         }
     }
+}
+
+extension Call {
+    /// All requests to open routes count as those of one user.
+    fileprivate var shareOwner: String { principal?.name ?? "" }
 }

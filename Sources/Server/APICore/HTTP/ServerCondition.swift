@@ -1,11 +1,15 @@
 import Glibc
+import Orchestration
 import Synchronization
 package import Telemetry
 
 /// What all connections of the server share: how busy it is, whether it drains, and today's date.
 package final class ServerCondition: Sendable {
     private let inFlight = Atomic<Int>(0)
-    private let bodyBytes = Atomic<Int>(0)
+    /// The requests that were admitted to a route, by user.
+    let requests: Mutex<SharedCount> = Mutex(SharedCount())
+    /// The bytes of proxied bodies in memory, by user.
+    let bodyBytes: Mutex<SharedCount> = Mutex(SharedCount())
     private let leaving = Atomic<Bool>(false)
     private let draining = Atomic<Bool>(false)
     private let dateLine = Mutex<(second: Int64, text: String)>((.min, ""))
@@ -13,9 +17,6 @@ package final class ServerCondition: Sendable {
     /// Counts a request in; returns how many there are.
     package func enter() -> Int { inFlight.wrappingAdd(1, ordering: .relaxed).newValue }
     package func leave() { inFlight.wrappingSubtract(1, ordering: .relaxed) }
-    /// Adds to the bytes of proxied bodies in memory, and returns their total.
-    @discardableResult
-    func holdBodyBytes(_ count: Int) -> Int { bodyBytes.wrappingAdd(count, ordering: .relaxed).newValue }
 
     var requestsInFlight: Int { inFlight.load(ordering: .relaxed) }
 

@@ -1,8 +1,13 @@
+import Orchestration
 import Synchronization
 
 /// Requests that wait for a task (`Prefer: wait`, event streams): counted, and ended when the node drains.
 package final class Waits: Sendable {
+    /// The user against whose share the waits of the current request count.
+    @TaskLocal static var owner: String = ""
+
     private struct State {
+        var shares: SharedCount = SharedCount()
         var next: UInt64 = 0
         /// By number.
         var waiting: [UInt64: Wait] = [:]
@@ -18,14 +23,15 @@ package final class Waits: Sendable {
 
     package init() {}
 
-    /// Runs `body`, which ends early when its task is cancelled. Nil beyond the limit and after `close`.
+    /// Runs `body`, which ends early when its task is cancelled. Nil beyond the user's share and after `close`.
     /// - Parameter isWanted: asked by `check` as long as it lasts.
     package func run<Value: Sendable>(
         limit: Int, while isWanted: @escaping @Sendable () -> Bool = { true },
         _ body: @escaping @Sendable () async -> Value
     ) async -> Value? {
+        let owner: String = Self.owner
         let number: UInt64? = state.withLock { state in
-            guard !state.isClosed, state.waiting.count < limit else { return nil }
+            guard !state.isClosed, state.shares.take(for: owner, limit: limit, reserve: limit) else { return nil }
             state.next += 1
             state.waiting[state.next] = Wait(isWanted: isWanted)
             return state.next
@@ -42,7 +48,10 @@ package final class Waits: Sendable {
         } onCancel: {
             task.cancel()
         }
-        state.withLock { _ = $0.waiting.removeValue(forKey: number) }
+        state.withLock { state in
+            state.waiting[number] = nil
+            state.shares.release(of: owner)
+        }
         return value
     }
 

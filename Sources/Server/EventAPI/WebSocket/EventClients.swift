@@ -1,4 +1,5 @@
 import APICore
+import Orchestration
 
 /// How many clients get events from this node, over WebSockets and streams together, and how fast they come. Times are
 /// milliseconds of any clock.
@@ -15,6 +16,8 @@ struct EventClients: Sendable {
     private var arrivals: Allowance
     private(set) var count = 0
     private var ofCaller: [String: Int] = [:]
+    /// The clients with a conversation token, by the user who has created it.
+    private var tokens: SharedCount = SharedCount()
 
     init(limits: APILimits, now: Int64) {
         self.limits = limits
@@ -28,19 +31,23 @@ struct EventClients: Sendable {
     }
 
     /// - Parameter caller: nil for one without a limit of its own.
-    /// - Parameter tokenLimit: that of a conversation token. Tokens leave a tenth of the node's places to users.
+    /// - Parameter token: of a client with a conversation token. The tokens of one creator leave a tenth of the node's
+    ///   places, and those of other creators can use half of that.
     /// - Returns: nil if there is a place, which is taken then.
-    mutating func enter(_ caller: String?, tokenLimit: Int? = nil) -> Refusal? {
-        guard count < limits.sockets - (tokenLimit == nil ? 0 : limits.sockets / 10) else { return .nodeFull }
-        if let caller {
-            guard ofCaller[caller, default: 0] < tokenLimit ?? limits.socketsPerUser else { return .callerFull }
-            ofCaller[caller, default: 0] += 1
+    mutating func enter(_ caller: String?, token: (creator: String, limit: Int)? = nil) -> Refusal? {
+        guard count < limits.sockets else { return .nodeFull }
+        if let caller, ofCaller[caller, default: 0] >= token?.limit ?? limits.socketsPerUser { return .callerFull }
+        if let token {
+            let limit: Int = limits.sockets - limits.sockets / 10 - (count - tokens.total)
+            guard tokens.take(for: token.creator, limit: limit, reserve: limits.sockets / 20) else { return .nodeFull }
         }
+        if let caller { ofCaller[caller, default: 0] += 1 }
         count += 1
         return nil
     }
 
-    mutating func leave(_ caller: String?) {
+    mutating func leave(_ caller: String?, tokenCreator: String? = nil) {
+        if let tokenCreator { tokens.release(of: tokenCreator) }
         count -= 1
         guard let caller, let others = ofCaller[caller].map({ $0 - 1 }) else { return }
         ofCaller[caller] = others == 0 ? nil : others

@@ -76,7 +76,9 @@ final class SocketGate: Sendable {
 
     /// Whether the client of an open socket may still do all that it could at first.
     func upholds(_ principal: Principal) -> Bool {
-        access.current(principal).map { principal.permissions.isSubset(of: $0.permissions) && principal.scope == $0.scope } ?? false
+        access.current(principal).map {
+            principal.permissions.isSubset(of: $0.permissions) && principal.scope == $0.scope
+        } ?? false
     }
 
     /// Who the client of an open socket is by a newer credential: the same user, who may do as much as before.
@@ -157,17 +159,19 @@ final class SocketGate: Sendable {
     final class Place: Sendable {
         private let gate: SocketGate
         private let caller: String?
+        private let tokenCreator: String?
         private let gauge: Gauge?
 
-        fileprivate init(_ gate: SocketGate, _ caller: String?, _ gauge: Gauge?) {
+        fileprivate init(_ gate: SocketGate, _ caller: String?, tokenCreator: String?, _ gauge: Gauge?) {
             self.gate = gate
             self.caller = caller
+            self.tokenCreator = tokenCreator
             self.gauge = gauge
             gauge?.add(1)
         }
 
         deinit {
-            gate.clients.withLock { $0.leave(caller) }
+            gate.clients.withLock { $0.leave(caller, tokenCreator: tokenCreator) }
             gauge?.add(-1)
         }
     }
@@ -186,14 +190,15 @@ final class SocketGate: Sendable {
         let limit = principal.conversationToken.map {
             Int(cluster.state.conversationToken($0)?.spec.limits.connections ?? 0)
         }
-        if let refusal = clients.withLock({ $0.enter(caller, tokenLimit: limit) }) {
+        let token: (creator: String, limit: Int)? = limit.map { (principal.name, $0) }
+        if let refusal = clients.withLock({ $0.enter(caller, token: token) }) {
             var problem = problem(refusal)
             if let limit, refusal == .callerFull {
                 problem.detail = "the conversation token already has \(limit) connections"
             }
             throw problem
         }
-        return Place(self, caller, gauge)
+        return Place(self, caller, tokenCreator: token?.creator, gauge)
     }
 
     private func arrive() throws(Problem) {

@@ -49,6 +49,11 @@ public struct FairQueue<Element> {
         }
     }
 
+    /// The owner holds `weight` more until `finish`, without having waited for it.
+    public mutating func hold(_ weight: Int, for owner: String) {
+        change(owner) { $0.held += weight }
+    }
+
     public mutating func finish(_ owner: String, weight: Int = 1) {
         change(owner, endsTurn: true) { $0.held -= weight }
     }
