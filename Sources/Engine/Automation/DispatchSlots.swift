@@ -17,13 +17,14 @@ struct DispatchSlots {
     private struct Failures {
         var count: Int
         var last: Instant
+        var owner: String
     }
 
     static let tick = Duration.milliseconds(50)
     static let slowAfter = Duration.milliseconds(250)
     /// Bounds the documents in flight, including the slow ones.
     static let maximumRunning = 512
-    /// A document with fewer failures than this is retried before the others.
+    /// A document with fewer failures than this is retried before its owner's others.
     private static let persistentFailures = 3
 
     let commits: PendingCommits = PendingCommits()
@@ -31,7 +32,9 @@ struct DispatchSlots {
     private var queue: FairQueue<String> = FairQueue()
     /// The owners of the documents that wait for a slot, because finding one can take a decoding.
     private var owners: [String: String] = [:]
-    private var retrying: Set<String> = []
+    /// The owner of each document that has a retry slot.
+    private var retrying: [String: String] = [:]
+    private var retries: FairQueue<String> = FairQueue()
     private var waiting: Set<String> = []
     private var failures: [String: Failures] = [:]
     private var nextStart: Instant
@@ -65,8 +68,10 @@ struct DispatchSlots {
         let turns = failures.filter { !isBusy($0.key) }.sorted {
             ($0.value.count, $0.value.last) < ($1.value.count, $1.value.last)
         }
-        for (id, _) in turns where nextStart <= now && retrying.count < policy.concurrency {
-            retrying.insert(id)
+        retries.replaceAll(with: turns.map { (owner: $0.value.owner, element: $0.key) })
+        while nextStart <= now, retrying.count < policy.concurrency, let (user, id) = retries.first() {
+            retries.start(user)
+            retrying[id] = user
             started.insert(id)
             pace(policy, at: now)
         }
@@ -79,10 +84,12 @@ struct DispatchSlots {
         case .blocked: return
         case .now, .later:
             failures[id] = nil
-            retrying.remove(id)
+            vacateRetry(id)
         case .failed:
             // A failed retry keeps its slot while it waits, which bounds the rate of retries.
-            failures[id] = Failures(count: min((failures[id]?.count ?? 0) + 1, Self.persistentFailures), last: now)
+            failures[id] = Failures(
+                count: min((failures[id]?.count ?? 0) + 1, Self.persistentFailures), last: now,
+                owner: running[id]?.owner ?? retrying[id] ?? "")
         }
         vacate(id)
         waiting.insert(id)
@@ -90,7 +97,7 @@ struct DispatchSlots {
 
     mutating func release(_ id: String) {
         vacate(id)
-        retrying.remove(id)
+        vacateRetry(id)
         waiting.remove(id)
     }
 
@@ -116,7 +123,11 @@ struct DispatchSlots {
         if let slot = running.removeValue(forKey: id) { queue.finish(slot.owner) }
     }
 
-    private func isBusy(_ id: String) -> Bool { running[id] != nil || retrying.contains(id) || waiting.contains(id) }
+    private mutating func vacateRetry(_ id: String) {
+        if let owner = retrying.removeValue(forKey: id) { retries.finish(owner) }
+    }
+
+    private func isBusy(_ id: String) -> Bool { running[id] != nil || retrying[id] != nil || waiting.contains(id) }
 
     /// Within one tick, starts may catch up, so that the tick does not bound the rate.
     private mutating func pace(_ policy: Policy, at now: Instant) {

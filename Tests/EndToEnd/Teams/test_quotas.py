@@ -1,9 +1,10 @@
 """What a user sees of the quotas, and what happens to log lines beyond theirs."""
 
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import eventually
-from members import amas
+from members import amas, catch_up
 
 LINE = "the same response again " * 660
 
@@ -69,3 +70,18 @@ def test_large_values_and_agents_are_reported(cluster, alice, outsider):
     assert quota(alice, "agents")["used"] == 1
     assert {row["used"] for row in report(outsider)["quotas"]} == {0}
     assert "log_lines" in amas(cluster, "quotas")
+
+
+def test_mcp_servers_have_a_reserve(cluster, alice, outsider, outside):
+    def add(member, name):
+        return member.send("POST", "/mcp/servers", {"name": name, "url": outside.url}).status
+
+    catch_up(cluster)
+    names = [f"shared{number}" for number in range(quota(alice, "mcp_servers")["limit"])]
+    with ThreadPoolExecutor(8) as pool:
+        try:
+            assert set(pool.map(lambda name: add(alice, name), names)) == {201}
+            assert add(alice, "further") == 409
+            assert add(outsider, "further") == 201
+        finally:
+            list(pool.map(lambda name: cluster.send("DELETE", f"/api/v1/mcp/servers/{name}"), [*names, "further"]))

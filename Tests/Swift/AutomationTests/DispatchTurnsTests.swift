@@ -34,4 +34,18 @@ struct DispatchTurnsTests {
         }
         #expect(order == ["a1", "b1", "c1", "a2", "b2", "a3", "a4"])
     }
+
+    @Test("a failed document does not wait for the retries of all that another owner has")
+    func retries() {
+        let now = ContinuousClock.now
+        var slots = DispatchSlots(at: now)
+        let due: [String] = ["a1", "a2", "a3", "b1"]
+        _ = slots.start(among: due, .init(concurrency: 4), at: now) { String(due[$0].prefix(1)) }
+        for (position, id) in due.enumerated() {
+            slots.record(.failed, of: id, at: now + .seconds(position))
+            slots.release(id)
+        }
+        let started = slots.start(among: due, .init(concurrency: 2), at: now + .seconds(4))
+        #expect(started == ["a1", "b1"])
+    }
 }

@@ -102,6 +102,30 @@ struct DocumentTests {
         #expect(try cluster.submit("t").rejection == nil)
     }
 
+    @Test("new work is accepted up to twice the limit, and an integration's documents are counted until they leave")
+    func reserve() throws {
+        var cluster = try cluster(version: ClusterState.reservesSince)
+        let kinds: [(String, [String])] = [("event", []), ("delivery", ["pending", "int"]), ("receipt", ["int"])]
+        for (collection, tags) in kinds {
+            #expect(try cluster.submit(collection).rejection == nil)
+            var change: DocumentChange = put("int/1")
+            change.collection = collection
+            change.record.tags = tags
+            change.record.body = Data(count: 7_000)
+            #expect(try cluster.request(transaction(change) { $0.isNewWork = true }).rejection == nil)
+        }
+        #expect(try cluster.submit("t").rejection == .overloaded(retryAfterSeconds: 2))
+        try cluster.restart()
+        for (collection, _) in kinds {
+            #expect(cluster.state.heldBytes(ofIntegration: "int") == Int(cluster.state.documentBytes.used))
+            var removal = DocumentChange()
+            removal.collection = collection
+            removal.id = "int/1"
+            try cluster.request(transaction(removal))
+        }
+        #expect(cluster.state.heldBytes(ofIntegration: "int") == 0)
+    }
+
     @Test("a task's end is kept only for a callback or a rule")
     func taskEvents() throws {
         var cluster = try cluster()

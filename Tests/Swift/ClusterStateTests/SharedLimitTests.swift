@@ -37,4 +37,20 @@ struct SharedLimitTests {
             }
         }
     }
+
+    @Test("dry replays count against the user of their task")
+    func replays() throws {
+        var limits = Limits()
+        limits.replays = 4
+        var cluster = try Cluster.withVersions(limits: limits)
+        var accepted: [String: Int] = [:]
+        for user in ["ann", "bob"] {
+            try cluster.submitToWorkers(user) { $0.createdBy = user }
+            for _ in 1...5 {
+                let outcome = try cluster.request(.replaying(user, on: "v2"))
+                if outcome.rejection == nil { accepted[user, default: 0] += 1 }
+            }
+        }
+        #expect(accepted == ["ann": 4, "bob": 2])
+    }
 }

@@ -88,7 +88,7 @@ extension ClusterState {
         let isFull =
             admittedBytes + bytes > settings.admissionLimitBytes && !isGuaranteed
             || UInt64(indexes.outbox.count) >= settings.admissionLimitTasks
-            || indexes.documents.liveBytes > limits.liveDocumentBytes
+            || areDocumentsFull
         let isRefused = isFull || exceedsShare(user) || (!isChild && exceedsHistoryShare(user))
         return isRefused ? .overloaded(retryAfterSeconds: limits.overloadRetrySeconds) : nil
     }

@@ -44,7 +44,7 @@ extension ClusterState {
             if change.observedRevision != known?.revision ?? 0 { return .stale }
         }
         if command.hasSecret, let rejection = rejection(of: command.secret) { return rejection }
-        if command.isNewWork, indexes.documents.liveBytes > limits.liveDocumentBytes {
+        if command.isNewWork, areDocumentsFull {
             return .overloaded(retryAfterSeconds: limits.overloadRetrySeconds)
         }
         return command.tasks.isEmpty ? nil : rejection(of: command.tasks)

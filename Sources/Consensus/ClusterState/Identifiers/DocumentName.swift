@@ -8,6 +8,10 @@ public enum DocumentName {
     public static let delivery: String = "delivery"
     /// Which of a delivery's tags is the ID of its task.
     static let deliveryTaskTag: Int = 2
+    /// The position of the integration's ID among a delivery's tags.
+    static let deliveryIntegrationTag: Int = 1
+    /// The collection of receipts. The first tag of one, if it has any, is the ID of its integration.
+    static let receipt: String = "receipt"
     /// The source of task events.
     public static let tasks: String = "tasks"
     /// The collection and the queue of tasks with `run_at`, by task ID.

@@ -26,6 +26,21 @@ extension ClusterState {
         return hasRoom(in: table, for: user)
     }
 
+    /// The bytes of the documents that are not history. Proposers check a user's share, because only they can read
+    /// who owns an integration.
+    public var documentLimit: SharedLimit { SharedLimit(Int(limits.liveDocumentBytes)) }
+
+    /// Whether the documents leave no room for the new work of any user.
+    var areDocumentsFull: Bool {
+        let limit: Int = machineVersion >= Self.reservesSince ? documentLimit.capacity : documentLimit.limit
+        return indexes.documents.liveBytes > UInt64(limit)
+    }
+
+    /// The size of an integration's pending events, open and uncertain deliveries, and receipts.
+    public func heldBytes(ofIntegration id: String) -> Int {
+        Int(indexes.documents.integrationBytes[BytesKey([id.utf8])] ?? 0)
+    }
+
     /// The dead letter that a full list drops.
     var surplusDeadLetter: OutboxKey? {
         machineVersion >= Self.reservesSince ? indexes.deadLetterOwners.firstOfLargest : indexes.deadLetters.first

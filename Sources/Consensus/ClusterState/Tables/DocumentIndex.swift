@@ -35,12 +35,18 @@ struct DocumentIndex: Sendable {
     private(set) var historyBytes: UInt64 = 0
     /// The size of the documents that are not history.
     private(set) var liveBytes: UInt64 = 0
+    /// The part of `liveBytes` that the events, deliveries and receipts of each integration take, by its ID.
+    private(set) var integrationBytes = OrderedMap<BytesKey, UInt64>()
 
     mutating func insert(_ record: DocumentRecord, at key: BytesKey) {
         if let place = Self.place(of: record, key) { queued.insert(place) }
         if let attachment = Self.attachment(of: record, key) { attachments.insert(attachment) }
         guard record.isHistory else {
-            liveBytes += Self.size(of: record, key)
+            let size: UInt64 = Self.size(of: record, key)
+            liveBytes += size
+            if let id = Self.integration(of: record, key) {
+                integrationBytes.updateValue((integrationBytes[id] ?? 0) + size, forKey: id)
+            }
             return
         }
         history.insert(Due(time: ClusterTime(microseconds: record.expiresAt), subject: key))
@@ -51,7 +57,13 @@ struct DocumentIndex: Sendable {
         if let place = Self.place(of: record, key) { queued.remove(place) }
         if let attachment = Self.attachment(of: record, key) { attachments.remove(attachment) }
         guard record.isHistory else {
-            liveBytes -= Self.size(of: record, key)
+            let size: UInt64 = Self.size(of: record, key)
+            liveBytes -= size
+            if let id = Self.integration(of: record, key), let held = integrationBytes.removeValue(forKey: id),
+                held > size
+            {
+                integrationBytes.updateValue(held - size, forKey: id)
+            }
             return
         }
         history.remove(Due(time: ClusterTime(microseconds: record.expiresAt), subject: key))
@@ -73,6 +85,18 @@ struct DocumentIndex: Sendable {
             default: nil
             }
         return id.flatMap { TaskKey(tenant: tenant, id: $0) }.map { Attachment(task: $0, document: key) }
+    }
+
+    private static func integration(of record: DocumentRecord, _ key: BytesKey) -> BytesKey? {
+        guard let name = key.documentName else { return nil }
+        let id: String? =
+            switch name.collection {
+            case DocumentName.delivery: record.tags.dropFirst(DocumentName.deliveryIntegrationTag).first
+            case DocumentName.event: DocumentName.source(ofEvent: name.id)
+            case DocumentName.receipt: record.tags.first
+            default: nil
+            }
+        return id.map { BytesKey([], prefix: Array($0.utf8)) }
     }
 
     private static func size(of record: DocumentRecord, _ key: BytesKey) -> UInt64 {

@@ -12,6 +12,7 @@ const labels: Record<string, string> = {
   uploads: "Number of uploads",
   log_lines: "Log lines",
   task_memory: "Memory of tasks (shared)",
+  integration_memory: "Events and deliveries",
   task_history: "Disk of waiting tasks (shared)",
   agents: "Agents",
   secrets: "Secrets",

@@ -65,6 +65,11 @@ extension Automation {
     func enqueue(_ delivery: Delivery, act: Act, idempotency: IdempotencyKey? = nil) async throws(AutomationError)
         -> String
     {
+        if let id = delivery.integrationID, let reason = log.state.shareRefusal(forIntegration: id) {
+            // A repeated request adds nothing, and still gets the first delivery.
+            let isRepeated: Bool = idempotency.map { log.state.knows($0, tenant: tenant) } ?? false
+            guard isRepeated || log.state.document(.receipt, delivery.marker) != nil else { throw .unavailable(reason) }
+        }
         var (transaction, act) = (Transaction(), act)
         delivery.create(in: &transaction)
         (transaction.command.isNewWork, act.resource) = (true, "delivery/\(delivery.id)")

@@ -111,7 +111,8 @@ package struct Delivery: Codable, Sendable {
     }
 
     func storeReceipt(in transaction: inout Transaction, if condition: Transaction.Condition) {
-        transaction.put(DocumentRecord(id), in: .receipt, marker, if: condition, lifetime: .seconds(receiptSeconds))
+        let record = DocumentRecord(id, tags: [integrationID ?? Self.callback])
+        transaction.put(record, in: .receipt, marker, if: condition, lifetime: .seconds(receiptSeconds))
     }
 
     /// Adds the new delivery, unless one with its marker exists.

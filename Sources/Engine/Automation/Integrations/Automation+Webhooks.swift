@@ -85,7 +85,7 @@ extension Automation {
                 }
                 for receipt in receipts where seen.insert(receipt).inserted {
                     transaction.put(
-                        DocumentRecord(), in: .receipt, receipt, if: .absent, lifetime: Self.receiptLifetime)
+                        .with { $0.tags = [id] }, in: .receipt, receipt, if: .absent, lifetime: Self.receiptLifetime)
                 }
                 let entry = EventEntry(
                     type: event.type, data: event.data.mappingStrings(Self.redacted), receivedWall: now)
@@ -95,6 +95,7 @@ extension Automation {
             }
             transaction.command.isNewWork = true
             guard count > 0 else { return 0 }
+            if let reason = state.shareRefusal(forIntegration: id) { throw .unavailable(reason) }
             if try await log.commit(transaction) { return count }
         }
         throw .unavailable("the webhook is being stored by another request")

@@ -41,4 +41,24 @@ extension ClusterState {
     package var automationTables: [SharedTable] {
         [Rule.registry.table(in: self), Schedule.registry.table(in: self), Integration.registry.table(in: self)]
     }
+
+    /// The bytes of events, deliveries and receipts, by the user who has created their integration.
+    package var integrationMemory: SharedTable {
+        SharedTable(name: "integration_memory", limit: documentLimit, total: Int(documentBytes.used)) { user in
+            self.documents(.integration).reduce(0) { sum, document in
+                let bytes: Int = self.heldBytes(ofIntegration: document.id)
+                return bytes > 0 && document.decoded(Integration.self)?.holder == user ? sum + bytes : sum
+            }
+        }
+    }
+
+    /// Why the integration cannot get another event or delivery now. Nil if it can.
+    func shareRefusal(forIntegration id: String) -> String? {
+        guard machineVersion >= Self.reservesSince, documentBytes.used >= documentBytes.limit,
+            let integration = Integration.registry.find(id, in: self)?.value,
+            !hasRoom(in: integrationMemory, for: integration.holder)
+        else { return nil }
+        return "the integration's owner has used their share of the memory for events, deliveries and receipts; "
+            + "enable or repair their integrations, or discard pending deliveries"
+    }
 }

@@ -118,6 +118,9 @@ package struct QuotaRoutes: RouteGroup, RequestHandler {
         let history = Row(
             name: "task_history", unit: "bytes", used: Int(clamping: state.foldedBytes(of: user)),
             limit: Int(clamping: state.historyLimitBytes))
-        return [admission, history] + tables
+        let memory: SharedTable = state.integrationMemory
+        let held = state.share(of: memory, for: user)
+        let integrations = Row(name: memory.name, unit: "bytes", used: held.used, limit: held.limit)
+        return [admission, history, integrations] + tables
     }
 }

@@ -29,6 +29,7 @@ struct AutomationRig: Sendable {
 
     /// - Parameter reply: gets a request and those before it.
     static func run(
+        cluster: TestCluster = TestCluster(),
         reply: @escaping @Sendable (LoopbackRequest, [LoopbackRequest]) -> Reply = { _, _ in
             .json(200, #"{"ok":true,"ts":"1.2"}"#)
         },
@@ -47,7 +48,7 @@ struct AutomationRig: Sendable {
         defer { platform.stop() }
         var others = OtherServers()
         others.allowsLoopback = true
-        try await TestNode.runWithUsers(others: others) { node in
+        try await TestNode.runWithUsers(cluster: cluster, others: others) { node in
             try String(repeating: "ab", count: 32).write(
                 to: node.folder.appendingPathComponent("keyring"), atomically: true, encoding: .utf8)
             let dispatcher = Task {

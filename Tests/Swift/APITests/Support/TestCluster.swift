@@ -47,9 +47,9 @@ final class TestCluster: ClusterService {
     let others = Mutex<[TestCluster]>([])
     private let folder = NSTemporaryDirectory() + "amas-api-" + UUID().uuidString
 
-    init(settings: Settings = Settings(), slots: UInt32 = 4, node: UInt64 = 1) {
+    init(settings: Settings = Settings(), slots: UInt32 = 4, node: UInt64 = 1, initial: ClusterState = ClusterState()) {
         identity = ServerIdentity(node: NodeID(node), incarnation: Incarnation(7), boot: BootID(1))
-        machine = ClusterMachine(observers: observers)
+        machine = ClusterMachine(observers: observers, initial: initial)
         machine.use(Self.payloads(in: folder))
         let waiters = waiters
         _ = observers.add { waiters.notify($0) }

@@ -12,10 +12,10 @@ extension TestNode {
 
     /// Runs a node whose cluster knows users.
     static func runWithUsers(
+        cluster: TestCluster = TestCluster(),
         others: OtherServers = OtherServers(), logins: (inout AccessConfiguration) -> Void = { _ in },
         configure: (inout APIConfiguration) -> Void = { _ in }, _ body: (TestNode) async throws -> Void
     ) async throws {
-        let cluster = TestCluster()
         cluster.raiseVersion()
         try await run(cluster: cluster, others: others, logins: logins, configure: configure) { node in
             node.accounts.start()

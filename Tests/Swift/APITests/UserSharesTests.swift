@@ -1,0 +1,132 @@
+import APISupport
+import Access
+import ClusterState
+import JSON
+import LoopbackClient
+import LoopbackServer
+import Orchestration
+import SwiftProtobuf
+import Synchronization
+import Testing
+
+@testable import APICore
+
+@Suite("Shares of users", .timeLimit(.minutes(10)))
+struct UserSharesTests {
+    private static let task: JSONValue = [
+        "title": "t", "task_type": "code_analysis", "target": ".", "auto_execute": false,
+    ]
+    private static let secret: String = "the-webhook-secret"
+
+    private func definition(of kind: String, named name: String, _ rig: AutomationRig) -> JSONValue {
+        switch kind {
+        case "rule": ["name": .string(name), "source": "tasks", "events": ["task.cancelled"], "task": Self.task]
+        case "schedule": ["name": .string(name), "cron": "@yearly", "task": Self.task]
+        default:
+            [
+                "name": .string(name), "platform": "n8n", "config": ["base_url": .string(rig.platform.url(""))],
+                "credentials": ["webhook_secret": .string(Self.secret)],
+            ]
+        }
+    }
+
+    /// Copies the first document of a collection, which is much faster than a request for each.
+    private func addCopies(_ count: Int, in collection: String, of cluster: TestCluster) throws {
+        let documents: [StoredDocument] = Array(cluster.state.documents("default", collection))
+        var change = DocumentChange()
+        change.collection = collection
+        change.record = try #require(documents.first).record
+        change.record.queue = ""
+        for start in stride(from: 0, to: count, by: 250) {
+            var command = DocumentsChanged()
+            for number in start..<min(start + 250, count) {
+                change.id = "copy\(number)"
+                command.changes.append(change)
+            }
+            _ = cluster.apply(.documentsChanged(command), inSession: true)
+        }
+    }
+
+    @Test(
+        "one user reaches a table's limit, and another can still add to it",
+        arguments: [("rule", 1_000), ("integration", 1_000), ("schedule", 10_000)])
+    func tables(kind: String, limit: Int) async throws {
+        try await AutomationRig.run { rig in
+            let path = "/\(kind)s"
+            try await rig.call("POST", path, definition(of: kind, named: "first", rig))
+            try addCopies(limit - 2, in: kind, of: rig.node.cluster)
+            try await rig.call("POST", path, definition(of: kind, named: "last", rig))
+            try await rig.call("POST", path, definition(of: kind, named: "more", rig), expect: 409)
+            let bob: String = try await rig.node.newcomer("bob", .manager)
+            try await rig.call("POST", path, definition(of: kind, named: "more", rig), key: bob)
+        }
+    }
+
+    @Test("the backlog of one user's integration stops neither tasks nor another user's integration")
+    func backlog() async throws {
+        var limits = Limits.version1
+        limits.liveDocumentBytes = 100_000
+        try await AutomationRig.run(cluster: TestCluster(initial: ClusterState(limits: limits))) { rig in
+            let bob: String = try await rig.node.newcomer("bob", .manager)
+            try await rig.call("POST", "/integrations", definition(of: "integration", named: "full", rig))
+            try await rig.call("POST", "/integrations", definition(of: "integration", named: "other", rig), key: bob)
+            let small: JSONValue = ["action": "trigger_webhook", "parameters": ["path": "a"]]
+            let action: JSONValue = ["integration": "full", "action": "trigger_webhook", "parameters": ["path": "a"]]
+            try await rig.call(
+                "POST", "/rules", ["name": "report", "source": "tasks", "events": ["task.cancelled"], "action": action])
+            try await rig.call("PATCH", "/integrations/full", ["enabled": false])
+            try await rig.call("POST", "/integrations/full/trigger", small)
+            let repeatable: [String: String] = ["Idempotency-Key": "first"]
+            try await rig.call("POST", "/integrations/full/trigger", small, headers: repeatable)
+
+            let event: JSONValue = ["text": .string(String(repeating: "word ", count: 400))]
+            func hook(_ name: String, _ id: Int, expect status: Int) async throws {
+                try await rig.call(
+                    "POST", "/integrations/webhooks/n8n?integration=\(name)", event, expect: status,
+                    headers: ["webhook-id": "\(id)"], key: Self.secret)
+            }
+            var id: Int = 0
+            while rig.node.cluster.state.documentBytes.used < 100_000, id < 200 {
+                try await hook("full", id, expect: 200)
+                id += 1
+            }
+            try addCopies(5, in: "event", of: rig.node.cluster)
+            try await hook("full", id, expect: 503)
+            try await hook("full", 0, expect: 200)
+            try await rig.call("POST", "/integrations/full/trigger", small, expect: 503)
+            try await rig.call("POST", "/integrations/full/trigger", small, headers: repeatable)
+
+            try await hook("other", 0, expect: 200)
+            try await rig.call("POST", "/integrations/other/trigger", small, key: bob)
+            let created: JSONValue = try await rig.call("POST", "/tasks", Self.task, key: bob)
+            try await rig.call("POST", "/tasks/\(created["task_id"]?.stringValue ?? "")/cancel", [:])
+            try await rig.until("/rules/report") { $0["last_firing"]?["error"]?.stringValue != nil }
+        }
+    }
+
+    @Test("a user who has all requests in flight is refused, and another is served")
+    func requests() async throws {
+        try await TestNode.runWithUsers { node async throws in
+            let ann: String = try await node.newcomer("ann", .user)
+            let bob: String = try await node.newcomer("bob", .user)
+            let limit: Int = APILimits().requestsInFlight
+            let condition: ServerCondition = node.api.context.condition
+            while condition.requests.withLock({ $0.total }) > 0 { try await Task.sleep(for: .milliseconds(1)) }
+            _ = condition.requests.withLock { $0.take(limit, for: "ann", limit: limit, reserve: 0) }
+            #expect(try await node.request("GET", "/api/v1/agents", key: ann).status == 503)
+            #expect(try await node.request("GET", "/api/v1/agents", key: bob).status == 200)
+        }
+    }
+
+    @Test("a user who has all waits cannot wait again, and another can")
+    func waits() async {
+        let waits = Waits()
+        let during: [Bool]? = await waits.run(limit: 1) {
+            let same: Bool? = await waits.run(limit: 1) { true }
+            let other: Bool? = await Waits.$owner.withValue("bob") { await waits.run(limit: 1) { true } }
+            return [same != nil, other != nil]
+        }
+        let afterwards: Bool? = await waits.run(limit: 1) { true }
+        #expect(during == [false, true] && afterwards == true)
+    }
+}
