@@ -23,6 +23,8 @@ from .attempt import Attempt
 TOOL_NAME_BYTES: int = 256
 SMALL_VALUE_ITEMS: int = 100
 SMALL_TEXT_LENGTH: int = 16 << 10
+# JSON returns an equal value of the same type, and the agent cannot change it.
+_UNCHANGED_TYPES: tuple[type, ...] = (str, int, bool, type(None))
 
 
 @dataclass(frozen=True)
@@ -214,7 +216,7 @@ class Store:
         encoded = _plain(value) if call.options.returns is None else None
         if encoded is not None:
             check_size(encoded, subject)
-            return encoded, json.loads(encoded)
+            return encoded, value if type(value) in _UNCHANGED_TYPES else json.loads(encoded)
         try:
             annotation = _annotation(call)
             encoded = encode(conversion.to_typed_json(value, annotation))

@@ -10,6 +10,7 @@ calls apart.
 """
 
 import datetime
+import functools
 import re
 import sys
 import zlib
@@ -18,9 +19,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice, takewhile
 from typing import Any
 
-from .fingerprint import MOST_DEPTH, MOST_VALUES, Opaque, attributes_of, scalar
+from .fingerprint import MOST_DEPTH, MOST_VALUES, Opaque, attributes_of, scalar, text_token
 from .frameworks import has_message_id, is_framework_object, without_run_data
-from .subjects import GENERATED, MOST_VARIABLES, is_record
+from .prefixes import is_text_record
+from .subjects import GENERATED, MOST_VARIABLES, is_record, may_be_generated
 
 Details = tuple[str, ...]
 # The digest of each object by its `id`. The reference keeps another object from getting that `id`.
@@ -169,7 +171,7 @@ class _Reader:
             self._is_incomplete = True
             return "clock"
         if (text := scalar(value)) is not None:
-            if depth == 1 and GENERATED.search(text):
+            if depth == 1 and may_be_generated(text) and GENERATED.search(text):
                 self._generated.append(text)
                 return "generated"
             return text
@@ -181,15 +183,23 @@ class _Reader:
             return IGNORED
         # A reference cycle ends here.
         self.containers[id(value)] = value, "cycle"
-        is_unread = depth >= MOST_DEPTH or (isinstance(value, set | frozenset) and len(value) > MOST_VALUES)
-        self._is_incomplete |= is_unread
-        parts = () if is_unread else _parts(value, MOST_VALUES)
-        token = _checksum([self._token(part, depth + 1) for part in takewhile(lambda _: self._budget > 0, parts)])
+        token = _checksum(self._tokens_of_parts(value, depth))
         if any(id(value) in earlier and earlier[id(value)][1] != token for earlier in self._previous):
             # The object is state that outlives a call. A replay skips the functions that may have changed it.
             token = IGNORED
         self.containers[id(value)] = value, token
         return token
+
+    def _tokens_of_parts(self, value: Any, depth: int) -> list[str]:
+        if 0 < depth < MOST_DEPTH and is_text_record(value) and 2 * len(value) <= self._budget:
+            texts = [text for name in _read_names(tuple(value)) for text in (name, value[name])]
+            if not any(map(_CLOCK_TEXT.fullmatch, texts)):
+                self._budget -= len(texts)
+                return list(map(text_token, texts))
+        is_unread = depth >= MOST_DEPTH or (isinstance(value, set | frozenset) and len(value) > MOST_VALUES)
+        self._is_incomplete |= is_unread
+        parts = () if is_unread else _parts(value, MOST_VALUES)
+        return [self._token(part, depth + 1) for part in takewhile(lambda _: self._budget > 0, parts)]
 
 
 def _is_content(position: int) -> bool:
@@ -229,9 +239,19 @@ def _parts(value: Any, most_fields: int) -> Iterable[object]:
     if isinstance(value, set | frozenset):
         return sorted(scalar(item) or "" for item in value)
     fields = without_run_data(value, _fields(value))
+    return (part for name in _sorted_names(value, fields, most_fields) for part in (name, fields[name]))
+
+
+def _sorted_names(value: object, fields: Mapping[Any, object], most_fields: int) -> list[Any]:
     skipped = _CREDENTIAL_FIELDS | {"id"} if has_message_id(value, fields) else _CREDENTIAL_FIELDS
-    names = sorted((name for name in islice(fields, most_fields) if name not in skipped), key=_sort_key)
-    return (part for name in names for part in (name, fields[name]))
+    return sorted((name for name in islice(fields, most_fields) if name not in skipped), key=_sort_key)
+
+
+@functools.lru_cache(maxsize=16)
+def _read_names(names: tuple[str, ...]) -> list[str]:
+    """The fields that `_parts` reads from any dictionary with these names, in its order."""
+    fields = dict.fromkeys(names)
+    return _sorted_names(fields, without_run_data(fields, fields), MOST_VALUES)
 
 
 def _sort_key(name: object) -> str:

@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from .frameworks import is_run_config
-from .prefixes import PrefixCache, is_history, plain_items
+from .prefixes import PrefixCache, is_history, is_text_record, plain_items
 
 # The parts of a call, from the one that a replay is most likely to repeat exactly.
 PLAIN, CONTENT, CAPTURED = range(3)
@@ -28,6 +28,9 @@ MOST_CHARACTERS: int = 1_024
 # Takes the place of a stored digest that says nothing, because the function has changed its own input.
 MUTATED: str = ""
 _NUMBERS: frozenset[type] = frozenset({int, float, bool, type(None)})
+_CONTAINERS: frozenset[type] = frozenset({dict, list, tuple})
+# A field of a dictionary is read as a pair, a name and a value.
+_VALUES_PER_FIELD: int = 3
 _PRINTABLE: tuple[type, ...] = (
     datetime.date,
     datetime.time,
@@ -171,15 +174,11 @@ class _Reader:
         self.is_mutable = True
         if depth >= MOST_DEPTH:
             tokens.append("deep")
+        elif isinstance(value, dict):
+            self._read_dictionary(value, part, depth)
         elif isinstance(value, list | tuple):
             tokens.append(f"list {len(value)}")
             (self._read_history if is_history(value) else self._read_each)(value, part, depth)
-        elif isinstance(value, dict) and is_run_config(value):
-            tokens.append("config")
-        elif isinstance(value, dict):
-            tokens.append(f"dict {len(value)}")
-            is_sortable = len(value) <= MOST_VALUES and all(type(key) is str for key in value)
-            self._read_each(sorted(value.items()) if is_sortable else value.items(), part, depth)
         elif isinstance(value, set | frozenset):
             tokens.append(f"set {len(value)}")
             if len(value) <= self._budgets[part]:
@@ -187,6 +186,22 @@ class _Reader:
         else:
             tokens.append("object")
             self._read_object(value, part, depth)
+
+    def _read_dictionary(self, fields: dict[Any, Any], part: int, depth: int) -> None:
+        tokens = self.tokens[part]
+        if is_run_config(fields):
+            tokens.append("config")
+            return
+        tokens.append(f"dict {len(fields)}")
+        cost = _VALUES_PER_FIELD * len(fields)
+        if cost <= self._budgets[part] and depth + 1 < MOST_DEPTH and is_text_record(fields):
+            self._budgets[part] -= cost
+            self.has_data = True
+            for name, field in sorted(fields.items()):
+                tokens += "list 2", text_token(name), text_token(field)
+            return
+        is_sortable = len(fields) <= MOST_VALUES and all(type(key) is str for key in fields)
+        self._read_each(sorted(fields.items()) if is_sortable else fields.items(), part, depth)
 
     def _read_each(self, values: Any, part: int, depth: int) -> None:
         for value in values:
@@ -227,13 +242,25 @@ class _Reader:
 
 
 def scalar(value: Any) -> str | None:
-    if type(value) in _NUMBERS:
-        return hex(value) if type(value) is int else repr(value)
+    kind = type(value)
+    if kind is str:
+        return text_token(value)
+    if kind in _CONTAINERS:
+        return None
+    if kind in _NUMBERS:
+        return hex(value) if kind is int else repr(value)
     if isinstance(value, enum.Enum):
         return f"enum {value.name}"
-    if isinstance(value, str | bytes):
-        if isinstance(value, str) and len(value) <= MOST_CHARACTERS:
-            return f"text {len(value)} {value}"
-        data = value if isinstance(value, bytes) else value.encode(errors="replace")
-        return f"checksum {len(data)} {zlib.crc32(data)}"
+    if isinstance(value, str):
+        return text_token(value)
+    if isinstance(value, bytes):
+        return _bytes_token(value)
     return f"value {value}" if isinstance(value, _PRINTABLE) else None
+
+
+def text_token(text: str) -> str:
+    return f"text {len(text)} {text}" if len(text) <= MOST_CHARACTERS else _bytes_token(text.encode(errors="replace"))
+
+
+def _bytes_token(data: bytes) -> str:
+    return f"checksum {len(data)} {zlib.crc32(data)}"

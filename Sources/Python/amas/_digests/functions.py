@@ -17,7 +17,12 @@ def function_digests(function: object) -> tuple[str, str]:
     if isinstance(function, types.FunctionType) and function.__name__ == "<lambda>":
         return _digest_of(function.__code__), ""
     name = str(getattr(function, "__qualname__", None) or type(function).__qualname__)
-    return "", _checksum(name.rpartition("<locals>.")[2])
+    return "", _digest_of_name(name)
+
+
+@functools.lru_cache(maxsize=1_024)
+def _digest_of_name(name: str) -> str:
+    return _checksum(name.rpartition("<locals>.")[2])
 
 
 def _checksum(value: object) -> str:

@@ -45,14 +45,25 @@ def is_history(items: Sequence[object]) -> bool:
     return type(items) is list and len(items) >= LEAST_ITEMS and type(items[0]) is dict
 
 
-def plain_items(items: Sequence[object], start: int) -> Iterator[tuple[object, object]]:
+def is_text_record(value: Any) -> bool:
+    """Whether it is a small dictionary of strings, as most chat messages are. The readers have a fast path for it."""
+    if type(value) is not dict or not 0 < len(value) <= MOST_FIELDS:
+        return False
+    for name, field in value.items():
+        if type(name) is not str or type(field) is not str or len(field) > MOST_CHARACTERS:
+            return False
+    return True
+
+
+def plain_items(items: Sequence[Any], start: int) -> Iterator[tuple[object, object]]:
     """Yields items with their copies, up to the first one that is large or is not JSON data."""
     for index in range(start, len(items)):
+        item = items[index]
         try:
-            copy = _copy(items[index], iter(range(MOST_VALUES)))
+            copy = item.copy() if is_text_record(item) else _copy(item, iter(range(MOST_VALUES)))
         except (ValueError, RecursionError):
             return
-        yield items[index], copy
+        yield item, copy
 
 
 class _Number:

@@ -6,14 +6,15 @@ A subject leaves those out. Two calls with different subjects are therefore not 
 
 import dataclasses
 import re
+import string
 import zlib
 from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Any
 
-from .fingerprint import MUTATED, Opaque, attributes_of, scalar
+from .fingerprint import MUTATED, Opaque, attributes_of, scalar, text_token
 from .frameworks import has_message_id
-from .prefixes import PrefixCache, is_history, plain_items
+from .prefixes import PrefixCache, is_history, is_text_record, plain_items
 
 # Their subjects and details fit in the 1,024 bytes of a stored call.
 MOST_VARIABLES: int = 12
@@ -24,6 +25,11 @@ _ID_NAMES: tuple[str, ...] = ("id", "pk")
 GENERATED: re.Pattern[str] = re.compile(
     r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d\d:\d\d:\d\d[.\d]*|(?<![^\W_])(?=[^\W_]*\d)[^\W_]{16,}"
 )
+# For a quick test: in ASCII text with letters, digits and hyphens replaced by "x", each match contains one of these.
+_LONG_WORD: bytes = b"x" * 16
+_TIME: bytes = b"xx:xx:xx"
+_WORD_BYTES: bytes = f"{string.ascii_letters}{string.digits}-".encode()
+_MASK: bytes = bytes.maketrans(_WORD_BYTES, b"x" * len(_WORD_BYTES))
 
 Subjects = tuple[str, ...]
 
@@ -41,6 +47,14 @@ def are_compatible(stored: Subjects, current: Subjects) -> bool:
 
 def is_record(value: object) -> bool:
     return dataclasses.is_dataclass(type(value)) or hasattr(type(value), "__pydantic_fields__")
+
+
+def may_be_generated(text: str) -> bool:
+    """False for most prose, in which a search for `GENERATED` takes many times as long."""
+    if not text.isascii():
+        return ":" in text or max(map(len, text.split()), default=0) >= len(_LONG_WORD)
+    masked = text.encode().translate(_MASK)
+    return _LONG_WORD in masked or _TIME in masked
 
 
 def _digest(variable: object, prefixes: PrefixCache) -> str:
@@ -71,16 +85,20 @@ def _tokens_of_items(items: Any, prefixes: PrefixCache) -> list[str]:
     return tokens + [token for item in items for token in _tokens(item, is_whole=False)]
 
 
-def _tokens(value: object, is_whole: bool) -> Iterator[str]:
+def _tokens(value: Any, is_whole: bool) -> Iterator[str]:
     """The ID of an argument counts even if it looks generated, unless the argument is a chat message."""
-    fields = dict(islice(_fields(value), MOST_ITEMS))
+    if is_text_record(value):
+        fields = {name: value[name] for name in sorted(value, key=text_token)}
+    else:
+        fields = dict(islice(_fields(value), MOST_ITEMS))
     if has_message_id(value, fields):
         fields.pop("id", None)
     for name, field in fields.items():
         if is_whole and name in _ID_NAMES:
             yield scalar(field) or ""
         elif isinstance(field, str):
-            yield GENERATED.sub("", field[:MOST_CHARACTERS])
+            text = field[:MOST_CHARACTERS]
+            yield GENERATED.sub("", text) if may_be_generated(text) else text
         elif isinstance(field, int):
             yield hex(field)
 

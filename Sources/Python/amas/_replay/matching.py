@@ -73,7 +73,7 @@ class Matcher:
         call.identity = call.identity._replace(position=position, occurrence=occurrence, details=details)
         tokens = call.tokens
         call.tokens = []
-        own = self._own(call)
+        own = self._own(call) if base in self._by_base else None
         exact = own if own and _identity(own).digests == call.identity.digests else None
         if tokens and (not exact or exact.is_pending or not _is_same_code(exact, call)):
             notes = call.identity.notes._replace(arguments=argument_digests(tokens))

@@ -6,6 +6,11 @@ _ENCODER: json.JSONEncoder = json.JSONEncoder(ensure_ascii=False, allow_nan=Fals
 
 
 def encode(value: object) -> bytes:
+    # For these, the encoder's own set-up would take most of the time.
+    if type(value) is str:
+        return json.encoder.encode_basestring(value).encode()
+    if type(value) is int:
+        return str(value).encode()
     return _ENCODER.encode(value).encode()
 
 
