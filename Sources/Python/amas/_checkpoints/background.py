@@ -1,5 +1,9 @@
 """Stores the outcome of an async checkpoint without a thread of its own."""
 
+import asyncio
+import contextlib
+import threading
+import weakref
 from concurrent.futures import Executor, Future
 from typing import Generic, TypeVar
 
@@ -8,6 +12,49 @@ from .._replay.tree import Branch
 from .._transport.flushes import Writing, run_blocking
 
 Value = TypeVar("Value")
+
+
+class _Completions:
+    """The finished writes that one event loop has not seen yet. Only the first of them wakes the loop.
+
+    A wake-up releases the interpreter, which a busy loop then keeps for milliseconds. One for each write would delay
+    the next flush.
+    """
+
+    def __init__(self) -> None:
+        self._lock: threading.Lock = threading.Lock()
+        self._waiters: list[asyncio.Future[None]] = []
+
+    def add(self, waiter: "asyncio.Future[None]") -> None:
+        with self._lock:
+            self._waiters.append(waiter)
+            is_first = len(self._waiters) == 1
+        if is_first:
+            # The loop of a sync agent may have been closed.
+            with contextlib.suppress(RuntimeError):
+                waiter.get_loop().call_soon_threadsafe(self._deliver)
+
+    def _deliver(self) -> None:
+        with self._lock:
+            waiters = self._waiters
+            self._waiters = []
+        for waiter in waiters:
+            if not waiter.cancelled():
+                waiter.set_result(None)
+
+
+# An entry lasts as long as a write of its loop refers to it.
+_completions: "weakref.WeakValueDictionary[int, _Completions]" = weakref.WeakValueDictionary()
+
+
+async def result_of(write: Future[Value]) -> Value:
+    """The write goes on if the caller is cancelled."""
+    loop = asyncio.get_running_loop()
+    completions = _completions.setdefault(id(loop), _Completions())
+    waiter: asyncio.Future[None] = loop.create_future()
+    write.add_done_callback(lambda _: completions.add(waiter))
+    await waiter
+    return write.result()
 
 
 class BackgroundWrite(Generic[Value]):

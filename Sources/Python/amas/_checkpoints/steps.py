@@ -20,7 +20,7 @@ from .._replay.tree import Call, Level, tick
 from .._transport.flushes import Writing, run_blocking
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
-from .background import BackgroundWrite
+from .background import BackgroundWrite, result_of
 from .match_checks import check_match
 from .store import Store
 from .tracing import checkpoint_span
@@ -249,7 +249,7 @@ class Steps:
             failure = error
         call.cancel = None
         finishing = BackgroundWrite(self._finishing(call, value, failure), call.branch, self._executor)
-        return await asyncio.wrap_future(finishing.start())
+        return await result_of(finishing.start())
 
     async def _try_repeatedly_async(self, call: Call, function: Callable[[], object]) -> object:
         failures = 0
