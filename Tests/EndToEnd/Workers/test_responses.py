@@ -4,7 +4,7 @@ import http.client
 import socket
 
 import pytest
-from amas._transport.responses import begin_response, plain_content
+from amas._transport.responses import StreamedResponse, begin_response, plain_content
 
 # The response, its content, and whether it needs no http.client when it arrives whole.
 RESPONSES = {
@@ -37,3 +37,26 @@ def test_a_closed_connection_is_an_error():
         read(b"", b"")
     with pytest.raises(http.client.IncompleteRead):
         read(RESPONSES["a length"][0][:-1], b"")
+
+
+@pytest.mark.parametrize(
+    ("header", "end", "is_kept"),
+    [
+        (b"", b"0\r\n\r\n", True),
+        (b"Connection: close\r\n", b"0\r\n\r\n", False),
+        (b"", b"", False),
+        (b"", b"0\r\n", False),
+        (b"", b"4\r\nmore\r\n0\r\n\r\n", False),
+    ],
+)
+def test_only_a_stream_that_has_ended_returns_its_connection(header, end, is_kept):
+    pool = []
+    client, server = socket.socketpair()
+    with client, server:
+        server.sendall(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n%b\r\n4\r\nlast\r\n%b" % (header, end))
+        with StreamedResponse(client, pool.append) as response:
+            response.begin()
+            assert response.read1() == b"last"
+            response.keep_connection()
+        assert pool == ([client] if is_kept else [])
+        assert (client.fileno() != -1) == is_kept

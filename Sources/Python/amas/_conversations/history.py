@@ -7,11 +7,13 @@ from concurrent.futures import Executor
 from typing import Any
 
 from .._checkpoints.attempt import Attempt
+from .._client.conversation import HISTORY_PAGE_ITEMS
 from .._digests.fingerprint import Opaque
+from .._digests.prefixes import is_text_record
 from .._replay.current import Inside
 from .._transport.lease import DOWNLOAD_SECONDS
+from .._values.conversion import TAG
 from .._values.encoding import encode
-from ..client import HISTORY_PAGE_ITEMS
 from ..errors import Error, NonRetryableError
 from .state import check_writable
 from .unknown_fields import UnknownFields
@@ -33,8 +35,8 @@ class History(Opaque, Sequence[Any]):
         # The items of earlier turns that still count, and those of them that have been downloaded.
         self._stored_length: int = length
         self._stored: dict[int, bytes] = {}
-        # The newest items, which came with the job. They are encoded only if the turn reads them.
-        self._given: dict[int, object] = dict(enumerate(tail, length - len(tail)))
+        # The newest items, which came with the job.
+        self._given: dict[int, Any] = dict(enumerate(tail, length - len(tail)))
         self._added: list[bytes] = []
         self._is_replaced: bool = False
         # With this an adapter notices that what it has read no longer counts.
@@ -133,14 +135,20 @@ class History(Opaque, Sequence[Any]):
         return range(max(0, len(self) - count), len(self))
 
     def _missing(self, indexes: Sequence[int]) -> list[int]:
-        self._stored.update((index, encode(self._given[index])) for index in indexes if index in self._given)
-        return sorted(index for index in indexes if index < self._stored_length and index not in self._stored)
+        older = (index for index in indexes if index < self._stored_length and index not in self._given)
+        return sorted(index for index in older if index not in self._stored)
 
     def _read(self, indexes: Sequence[int]) -> list[Any]:
         self._download(self._missing(indexes))
-        length = self._stored_length
-        encoded = (self._stored[index] if index < length else self._added[index - length] for index in indexes)
-        return [self._unknown.load(item) for item in encoded]
+        return [self._item(index) for index in indexes]
+
+    def _item(self, index: int) -> Any:
+        if index >= self._stored_length:
+            return self._unknown.load(self._added[index - self._stored_length])
+        if index not in self._given:
+            return self._unknown.load(self._stored[index])
+        item = self._given[index]
+        return item.copy() if is_text_record(item) and TAG not in item else self._unknown.load(encode(item))
 
     def _download(self, indexes: list[int]) -> None:
         for index in indexes:

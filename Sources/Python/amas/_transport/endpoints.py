@@ -21,7 +21,7 @@ from ..errors import AccessDenied, APIError, Unavailable
 from .abandonment import check_not_abandoned
 from .batches import LARGEST_BODY_BYTES, MEMBERS, Batcher
 from .dev_node import running_node
-from .responses import FIRST_READ_BYTES, begin_response, plain_content
+from .responses import FIRST_READ_BYTES, StreamedResponse, begin_response, plain_content
 
 log: logging.Logger = logging.getLogger("amas")
 Value = TypeVar("Value")
@@ -31,6 +31,8 @@ RETRIED_STATUSES: frozenset[int] = frozenset({408, 429, 502, 503, 504})
 FIRST_BACKOFF_SECONDS: float = 0.05
 LONGEST_BACKOFF_SECONDS: float = 1
 CONNECT_SECONDS: float = 3
+# A node holds a request for up to 5 s during an election.
+REQUEST_SECONDS: float = 7
 # An endpoint that has been silent for this long is probed, with the same timeout.
 SILENCE_SECONDS: float = 5
 # The timeout of sendall covers the whole body, so it grows at this rate.
@@ -90,27 +92,10 @@ class Endpoint:
             self.close()
 
     def exchange(self, method: str, path: str, headers: str, body: Body, timeout: float) -> bytes:
-        if self._pid != os.getpid():
-            # A forked process must not share its parent's connections.
-            self.close()
-            self._pid = os.getpid()
-        # Without an idle connection, or if the server has closed it, use a new one.
-        try:
-            return self._exchange(self._idle.pop(), method, path, headers, body, timeout)
-        except (IndexError, ConnectionError, ssl.SSLEOFError):
-            pass
-        return self._exchange(self._connect(timeout), method, path, headers, body, timeout)
+        return self._use_connection(lambda each: self._exchange(each, method, path, headers, body, timeout), timeout)
 
-    def stream(self, path: str, headers: str, body: bytes, timeout: float) -> http.client.HTTPResponse:
-        # The response keeps the connection open until it is closed itself.
-        with self._connect(timeout) as connection:
-            self._send(connection, "POST" if body else "GET", path, headers, body, timeout)
-            response = http.client.HTTPResponse(connection)
-            response.begin()
-        if response.status >= 300:
-            with response:
-                raise Refusal(response, response.read())
-        return response
+    def stream(self, path: str, headers: str, body: bytes, timeout: float) -> StreamedResponse:
+        return self._use_connection(lambda each: self._stream(each, path, headers, body, timeout), timeout)
 
     def open(self) -> http.client.HTTPConnection:
         """A connection without the key and without a timeout, for a call that may take minutes."""
@@ -130,6 +115,18 @@ class Endpoint:
         except CONNECTION_ERRORS:
             return False
         return True
+
+    def _use_connection(self, request: Callable[[socket.socket], Value], timeout: float) -> Value:
+        if self._pid != os.getpid():
+            # A forked process must not share its parent's connections.
+            self.close()
+            self._pid = os.getpid()
+        # Without an idle connection, or if the server has closed it, use a new one.
+        try:
+            return request(self._idle.pop())
+        except (IndexError, ConnectionError, ssl.SSLEOFError):
+            pass
+        return request(self._connect(timeout))
 
     def _connect(self, timeout: float) -> socket.socket:
         """http.client sets TCP_NODELAY, and verifies the certificate."""
@@ -165,6 +162,20 @@ class Endpoint:
         if response.status >= 300:
             raise Refusal(response, content)
         return content
+
+    def _stream(
+        self, connection: socket.socket, path: str, headers: str, body: bytes, timeout: float
+    ) -> StreamedResponse:
+        response = StreamedResponse(connection, self._idle.append)
+        try:
+            self._send(connection, "POST" if body else "GET", path, headers, body, timeout)
+            response.begin()
+            if response.status >= 300:
+                raise Refusal(response, response.read())
+        except BaseException:
+            response.close()
+            raise
+        return response
 
     def _send(
         self, connection: socket.socket, method: str, path: str, headers: str, body: Body, timeout: float
@@ -267,7 +278,7 @@ class Transport:
 
     def stream(
         self, path: str, headers: Mapping[str, str], body: bytes = b"", *, timeout: float, retry: Callable[[], bool]
-    ) -> http.client.HTTPResponse:
+    ) -> StreamedResponse:
         """A request with a body is a POST. The caller reads and closes the response."""
         lines = _header_lines(headers)
         return self.fail_over(lambda endpoint: endpoint.stream(path, lines, body, timeout), retry)

@@ -1,12 +1,16 @@
 """Reads HTTP responses. The usual one bypasses http.client, which takes more time than the rest of a call."""
 
+import contextlib
 import http.client
 import io
 import re
 import socket
+from collections.abc import Callable
 from typing import Any, cast
 
 FIRST_READ_BYTES: int = 32_768
+# How long the end of a stream may take to follow its last message. After that, its connection is closed.
+STREAM_END_SECONDS: float = 0.05
 _SUCCESS: re.Pattern[bytes] = re.compile(rb"http/1\.1 (20[0-4]) ")
 _CONTENT_LENGTH: re.Pattern[bytes] = re.compile(rb"\r\ncontent-length: (\d+)(?:\r|$)")
 
@@ -28,6 +32,30 @@ def begin_response(connection: socket.socket, received: bytes) -> http.client.HT
     response = http.client.HTTPResponse(cast(socket.socket, _Remainder(connection, received)))
     response.begin()
     return response
+
+
+class StreamedResponse(http.client.HTTPResponse):
+    """Owns its connection, and closes it unless `keep_connection` has returned it to the pool."""
+
+    def __init__(self, connection: socket.socket, add_to_pool: Callable[[socket.socket], None]) -> None:
+        self._connection: socket.socket | None = connection
+        self._add_to_pool: Callable[[socket.socket], None] = add_to_pool
+        super().__init__(connection)
+
+    def keep_connection(self) -> None:
+        """Call it after the last message. It never raises, because the reader already has all data."""
+        if not (connection := self._connection) or self.will_close:
+            return
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            connection.settimeout(STREAM_END_SECONDS)
+            if not self.read1():
+                self._connection = None
+                self._add_to_pool(connection)
+
+    def close(self) -> None:
+        super().close()
+        if self._connection:
+            self._connection.close()
 
 
 class _Remainder(io.RawIOBase):

@@ -1,0 +1,1 @@
+"""The objects that `amas.Client` returns."""
