@@ -25,7 +25,7 @@ public struct ServerLimits: Sendable {
     public var snapshotAfterEntries: UInt64 = 20_000
     public var snapshotAfterBytes = 64 << 20
     /// The time spent applying counts too, because one entry can have many commands.
-    public var snapshotAfterApplyMilliseconds: UInt64 = 1_000
+    public var snapshotAfterApplyMilliseconds: UInt64 = 3_000
     /// A tenth of those entries is enough after this long, if writing snapshots stays at about 3 % of the time.
     public var snapshotAfterMilliseconds: UInt64 = 30_000
     /// Kept in the log behind a snapshot, and in memory, so that a member that lags a little needs no snapshot. Whichever is

@@ -62,7 +62,7 @@ struct UserSharesTests {
         }
     }
 
-    @Test("the backlog of one user's integration stops neither tasks nor another user's integration")
+    @Test("the backlog of one user's integration stops only that user, and drops no action")
     func backlog() async throws {
         var limits = Limits.version1
         limits.liveDocumentBytes = 100_000
@@ -98,9 +98,10 @@ struct UserSharesTests {
 
             try await hook("other", 0, expect: 200)
             try await rig.call("POST", "/integrations/other/trigger", small, key: bob)
+            try await rig.call("POST", "/tasks", Self.task, expect: 503)
             let created: JSONValue = try await rig.call("POST", "/tasks", Self.task, key: bob)
             try await rig.call("POST", "/tasks/\(created["task_id"]?.stringValue ?? "")/cancel", [:])
-            try await rig.until("/rules/report") { $0["last_firing"]?["error"]?.stringValue != nil }
+            try await rig.until("/rules/report") { $0["last_firing"]?["outcome"] == "queued" }
         }
     }
 

@@ -221,13 +221,13 @@ extension Automation {
             delivery.taskOwnership = item.context.taskOwnership
             firing.deliveryID = state.document(.receipt, delivery.marker)?.decoded()
             guard firing.deliveryID == nil else { return (firing, transaction) }
-            // An integration that keeps up is not refused, so that a backlog of events can drain.
-            if state.exceedsShare(with: state.documents(tenant, in: delivery.queue)),
+            // An integration that keeps up is not refused, so that a backlog of events can drain. Nor is a task event,
+            // which would wait outside any share.
+            if DocumentName.source(ofEvent: trigger.id) != DocumentName.tasks,
+                state.exceedsShare(with: state.documents(tenant, in: delivery.queue)),
                 let reason = state.shareRefusal(forIntegration: request.integration.id)
             {
-                // A platform's event waits within a share. Waiting task events would fill the reserve of all users.
-                let isTaskEvent: Bool = DocumentName.source(ofEvent: trigger.id) == DocumentName.tasks
-                throw isTaskEvent ? .conflict(reason) : .unavailable(reason)
+                throw .unavailable(reason)
             }
             delivery.create(in: &transaction)
             (firing.outcome, firing.deliveryID) = (.queued, delivery.id)

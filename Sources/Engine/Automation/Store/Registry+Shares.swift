@@ -52,11 +52,19 @@ extension ClusterState {
         }
     }
 
+    private var usesDocumentReserve: Bool {
+        machineVersion >= Self.reservesSince && documentBytes.used >= documentBytes.limit
+    }
+
+    /// Whether the user must not submit tasks, because their events could add further deliveries.
+    package func hasIntegrationBacklog(_ user: String) -> Bool {
+        usesDocumentReserve && !hasRoom(in: integrationMemory, for: user)
+    }
+
     /// Why the integration cannot get another event or delivery now. Nil if it can.
     func shareRefusal(forIntegration id: String) -> String? {
-        guard machineVersion >= Self.reservesSince, documentBytes.used >= documentBytes.limit,
-            let integration = Integration.registry.find(id, in: self)?.value,
-            !hasRoom(in: integrationMemory, for: integration.holder)
+        guard usesDocumentReserve, let integration = Integration.registry.find(id, in: self)?.value,
+            hasIntegrationBacklog(integration.holder)
         else { return nil }
         return "the integration's owner has used their share of the memory for events, deliveries and receipts; "
             + "enable or repair their integrations, or discard pending deliveries"

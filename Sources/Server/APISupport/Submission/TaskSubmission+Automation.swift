@@ -54,6 +54,12 @@ extension TaskSubmission {
         if draft.namesSecretFile, !allowsSecretFiles {
             throw .invalid(FieldError.secretFileDisabled.field, FieldError.secretFileDisabled.message)
         }
+        if cluster.state.hasIntegrationBacklog(call.caller.name) {
+            throw Problem(
+                .overloaded,
+                "your share of the memory for events and deliveries is used up; enable or repair your integrations, "
+                    + "or discard pending deliveries")
+        }
         guard draft.spec.hasAutomation else { return }
         let settings = draft.spec.automation
         if !settings.callbackURL.isEmpty,

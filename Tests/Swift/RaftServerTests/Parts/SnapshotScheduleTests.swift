@@ -14,9 +14,9 @@ struct SnapshotScheduleTests {
     @Test("few entries are enough if they took long to apply, but a pause of the process is not")
     mutating func applyTime() {
         schedule.recordApplied(entries: 1, bytes: 100, microseconds: 5_000_000)
-        schedule.recordApplied(entries: 100, bytes: 2 << 20, microseconds: 600_000)
+        schedule.recordApplied(entries: 100, bytes: 2 << 20, microseconds: 1_800_000)
         #expect(!isDue(afterSeconds: 0))
-        schedule.recordApplied(entries: 100, bytes: 2 << 20, microseconds: 600_000)
+        schedule.recordApplied(entries: 100, bytes: 2 << 20, microseconds: 1_800_000)
         #expect(isDue(afterSeconds: 0))
         schedule.reset()
         schedule.recordApplied(entries: 1, bytes: 100, microseconds: 10)
