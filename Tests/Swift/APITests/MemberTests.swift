@@ -111,7 +111,8 @@ struct MemberTests {
             stopped.incarnation = 7
             stopped.name = "n2"
             stopped.machineVersionMax = ClusterState.supportedMachineVersion
-            #expect(node.cluster.apply(.nodeAvailable(stopped)) == .done(count: 1))
+            node.cluster.apply(.nodeAvailable(stopped))
+            #expect(node.cluster.state.node(NodeID(2))?.status == .available)
             let running = try await node.post("\(Self.members)/1/replace", #"{"incarnation":"a1"}"#)
             #expect(running.status == 409 && running.text.contains("stop it first"), "\(running.text)")
             let accepted = try await node.post("\(Self.members)/2/replace", #"{"incarnation":"a1"}"#)
