@@ -30,7 +30,10 @@ extension Cluster {
         // One whose disk is full, but not used up, serves as before.
         if let trouble = server.logTrouble, trouble != .full { return "\(trouble)" }
         let lag = server.commitIndex.rawValue - min(server.commitIndex, state.index).rawValue
-        guard lag <= configuration.limits.readyLagEntries else { return "the state is \(lag) entries behind" }
+        // A restarted node has its session before it has applied its backlog, behind which writes would time out.
+        guard hasCaughtUp(lag: lag), lag <= configuration.limits.readyLagEntries else {
+            return "the state is \(lag) entries behind"
+        }
         return nil
     }
 

@@ -40,6 +40,7 @@ public final class Cluster: Sendable {
         var isDraining = false
         var isToldToLeave = false
         var hasToldOfDistrust = false
+        var hasCaughtUp = false
         var isWithdrawn = false
     }
 
@@ -229,6 +230,15 @@ public final class Cluster: Sendable {
     func hasRecovered(_ state: ClusterState) -> Bool { machine.hasRecovered(state) }
     public var isDraining: Bool { condition.withLock { $0.isDraining } }
     var isWithdrawn: Bool { condition.withLock { $0.isWithdrawn } }
+
+    /// Whether this boot is close to the commit index, or has been before.
+    func hasCaughtUp(lag: UInt64) -> Bool {
+        let greatestLag: UInt64 = 64
+        return condition.withLock { condition in
+            if lag <= greatestLag { condition.hasCaughtUp = true }
+            return condition.hasCaughtUp
+        }
+    }
 
     func tellOfDistrust(_ halted: StateMachineHalt) {
         guard halted.isOfFolder else { return }
