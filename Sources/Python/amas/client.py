@@ -10,22 +10,21 @@ import os
 import ssl
 import time
 import uuid
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
-from ._client.conversation import Conversation, IfBusy
-from ._client.task import FINISHED, Task
 from ._transport.abandonment import check_not_abandoned
-from ._transport.endpoints import CONNECTION_ERRORS, REQUEST_SECONDS, Transport, within
+from ._transport.endpoints import CONNECTION_ERRORS, Transport, within
 from ._values.encoding import encode
-from .errors import Error
+from .errors import APIError, Error
 from .streams import AsyncStream, Pages, Stream
 
-__all__ = ["FINISHED", "Client", "Conversation", "IfBusy", "Task", "TaskFailed"]
-
+FINISHED: frozenset[str] = frozenset({"completed", "failed", "cancelled"})
 FINAL_EVENTS: frozenset[str] = frozenset(f"task_{status}" for status in FINISHED)
+# A node holds a request for up to 5 s during an election.
+REQUEST_SECONDS: float = 7
 LONG_POLL_SECONDS: int = 10
 # A node that has too many waiting requests responds at once.
 SHORTEST_POLL_SECONDS: float = 0.2
@@ -35,6 +34,56 @@ ITEMS_IDLE_SECONDS: float = 7
 # A move waits for a worker's dry replay.
 MOVE_SECONDS: float = 90
 UPLOAD_SECONDS: float = 70
+HISTORY_PAGE_ITEMS: int = 500
+CONVERSATION_KEY_BYTES: int = 256
+IfBusy = Literal["queue", "reject", "interrupt"]
+
+
+class Task(dict[str, Any]):
+    """A task as the API returns it, with its most used fields as properties."""
+
+    # Set by the client if the value is in the file store.
+    _fetch_data: Callable[[], Any] | None = None
+    _data: Any = None
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """A copy has no connection, so it takes a large value with it."""
+        state = {"_data": self.data} if self._has_file else {}
+        return Task, (dict(self),), state
+
+    @property
+    def id(self) -> str:
+        return str(self["task_id"])
+
+    @property
+    def status(self) -> str:
+        return str(self["status"])
+
+    @property
+    def finished(self) -> bool:
+        return self.status in FINISHED
+
+    @property
+    def data(self) -> Any:
+        """What the agent returned. The results of a plan's steps are in `agent_results`.
+
+        A large value is downloaded when it is first read.
+        """
+        if not self._has_file:
+            return (self["result"] or {}).get("data")
+        if self._fetch_data:
+            self._data = self._fetch_data()
+            self._fetch_data = None
+        return self._data
+
+    @property
+    def _has_file(self) -> bool:
+        return bool((self.get("result") or {}).get("data_file"))
+
+    @property
+    def error(self) -> str | None:
+        details = self.get("error_details")
+        return str(details["message"] or details["reason"]) if details else None
 
 
 class TaskFailed(Error):
@@ -89,7 +138,7 @@ class Client:
         **fields: object,
     ) -> Task:
         """Creates a task once, however often the request is repeated. `fields` are those of POST /api/v1/tasks."""
-        return self._submit(task_type, parameters, fields, idempotency_key, deadline=None)
+        return self._submit(task_type, parameters, fields, idempotency_key, wait=0)
 
     def run(
         self,
@@ -103,10 +152,10 @@ class Client:
     ) -> Task:
         """Submits a task and waits for it. Raises `TaskFailed` unless it completes."""
         deadline = time.monotonic() + timeout
-        task = self._submit(task_type, parameters, fields, idempotency_key, deadline)
+        task = self._submit(task_type, parameters, fields, idempotency_key, wait=_poll_seconds(deadline))
         return self._completed(task, deadline)
 
-    def conversation(self, agent: str, key: str, *, team: str | None = None, user: str | None = None) -> Conversation:
+    def conversation(self, agent: str, key: str, *, team: str | None = None, user: str | None = None) -> "Conversation":
         """The caller's conversation with this key, or that of a team or another user. Its first message creates it."""
         return Conversation(self, agent, key, team, user)
 
@@ -286,15 +335,10 @@ class Client:
         parameters: Mapping[str, object] | None,
         fields: Mapping[str, object],
         key: str | None,
-        deadline: float | None,
+        wait: int,
     ) -> Task:
         body = encode({"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields})
-        return self._create("/tasks", body, key, deadline)
-
-    def _create(self, path: str, body: bytes, key: str | None, deadline: float | None) -> Task:
-        """With a deadline, the request also waits for the end of the task."""
-        wait = 0 if deadline is None else _poll_seconds(deadline)
-        return self._call("POST", path, body, {"Idempotency-Key": key or uuid.uuid4().hex}, wait)
+        return self._call("POST", "/tasks", body, {"Idempotency-Key": key or uuid.uuid4().hex}, wait)
 
     def _completed(self, task: Task, deadline: float) -> Task:
         if not task.finished:
@@ -325,6 +369,108 @@ class Client:
 
     def _read(self, path: str) -> Any:
         return self._transport.call("GET", path, timeout=UPLOAD_SECONDS, retry=within(self._retry_seconds))
+
+
+class Conversation:
+    """A handle from `Client.conversation`. It holds no state, and is safe to share between threads."""
+
+    def __init__(self, client: Client, agent: str, key: str, team: str | None, user: str | None) -> None:
+        check_conversation_key(key)
+        self.agent: str = agent
+        self.key: str = key
+        self._client: Client = client
+        owner = {"team": team, "user": user}
+        self._owner: dict[str, str] = {name: value for name, value in owner.items() if value is not None}
+
+    def send(
+        self, /, value: object, *, if_busy: IfBusy = "queue", idempotency_key: str | None = None, **fields: object
+    ) -> Task:
+        """Adds a turn once, however often the request is repeated. `fields` are a task's optional fields."""
+        return self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, wait=0)
+
+    def ask(
+        self,
+        /,
+        value: object,
+        *,
+        timeout: float = math.inf,
+        if_busy: IfBusy = "queue",
+        idempotency_key: str | None = None,
+        **fields: object,
+    ) -> Any:
+        """Sends a message, and returns what the agent returns. Raises `TaskFailed` unless the turn completes."""
+        deadline = time.monotonic() + timeout
+        task = self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, _poll_seconds(deadline))
+        return self._client._completed(task, deadline).data
+
+    def state(self) -> dict[str, Any]:
+        """The JSON of the state after the last completed turn. It is empty if the conversation does not exist."""
+        return dict(self._read("").get("state") or {})
+
+    def history(self, last: int | None = None) -> list[Any]:
+        """The JSON of all items or of the `last` ones, oldest first. It is empty if the conversation does not exist."""
+        if last is not None and last < 0:
+            raise ValueError(f"last is {last}; it must be at least 0")
+        items: list[Any] = []
+        start = -(last or 0)
+        while last is None or len(items) < last:
+            page = self._read("/history", start=start, limit=HISTORY_PAGE_ITEMS)
+            if not page.get("items"):
+                break
+            items += page["items"]
+            start = page["start"] + len(page["items"])
+            if start >= page["length"]:
+                break
+        return items[:last]
+
+    def accept_loss(self) -> None:
+        """Lets a conversation whose turns fail with `state_lost` continue from the state that is left."""
+        self._request("POST", self._path("/accept-loss"))
+
+    def delete(self) -> None:
+        """Erases the state, the history and the turns, if there are any. The key then starts empty."""
+        self._request("DELETE", self._path(""))
+
+    def token(self, /, seconds: int = 3_600, **limits: float) -> str:
+        """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`."""
+        return str(self._post_name("/auth/conversation-tokens", seconds=seconds, **limits)["token"])
+
+    def revoke_tokens(self) -> None:
+        """Ends all tokens of this conversation, and their open streams. Their turns go on."""
+        self._post_name("/auth/conversation-tokens/revoke")
+
+    def _post_name(self, path: str, **fields: object) -> Any:
+        body = encode({"agent": self.agent, "key": self.key, **self._owner, **fields})
+        retry = within(self._client._retry_seconds)
+        return self._client._transport.call("POST", path, body, timeout=REQUEST_SECONDS, retry=retry)
+
+    def _send(self, message: dict[str, object], key: str | None, wait: int) -> Task:
+        headers = {"Idempotency-Key": key or uuid.uuid4().hex}
+        return self._client._call("POST", self._path("/messages"), encode(message), headers, wait)
+
+    def _read(self, suffix: str, **query: object) -> Any:
+        return self._request("GET", self._path(suffix, **query))
+
+    def _request(self, method: str, path: str) -> Any:
+        retry = within(self._client._retry_seconds)
+        try:
+            return self._client._transport.call(method, path, timeout=REQUEST_SECONDS, retry=retry)
+        except APIError as error:
+            # An owner that the caller cannot see is not found either, but may have the conversation.
+            if error.code != "not_found" or error.problem.get("detail") != "conversation not found":
+                raise
+            return {}
+
+    def _path(self, suffix: str, **query: object) -> str:
+        path = f"/agents/{quote(self.agent, safe='')}/conversations/{quote(self.key, safe='')}{suffix}"
+        return f"{path}?{urlencode({**self._owner, **query})}".removesuffix("?")
+
+
+def check_conversation_key(key: object) -> None:
+    if not isinstance(key, str):
+        raise TypeError(f"the key of a conversation is of type {type(key).__name__}; it must be text")
+    if not 1 <= (size := len(key.encode())) <= CONVERSATION_KEY_BYTES:
+        raise ValueError(f"the key of a conversation has {size} bytes; it must have 1 to {CONVERSATION_KEY_BYTES}")
 
 
 def _path(task_id: str) -> str:

@@ -10,9 +10,8 @@ from dataclasses import dataclass
 from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
-from .._client.conversation import check_conversation_key
 from .._worker.definitions import with_public_tools
-from ..client import IfBusy, Task, TaskFailed
+from ..client import IfBusy, Task, TaskFailed, check_conversation_key
 from ..context import Context
 from ..errors import APIError
 from ..worker import Worker
