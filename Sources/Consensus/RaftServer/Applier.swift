@@ -106,7 +106,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         mutating func run(_ request: Request) -> Bool {
             switch request {
             case .apply(let entries):
-                for part in crashes.parts(of: entries) {
+                for part in crashes.parts(of: entries).flatMap(ApplyWatchdog.runs) {
                     guard apply(part) else { return false }
                 }
                 snapshotIfDue()

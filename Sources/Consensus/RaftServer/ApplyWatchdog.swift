@@ -11,6 +11,8 @@ public enum StalledThread: String, Sendable, CustomStringConvertible {
 ///
 /// It counts turns of housekeeping instead of time, so that a process that was paused as a whole does not wake up stalled.
 struct ApplyWatchdog {
+    static let runBytes: Int = 256 << 10
+
     private let turnLimit: UInt64
     private var applied = LogIndex.zero
     private var turnsWithoutProgress: UInt64 = 0
@@ -18,6 +20,23 @@ struct ApplyWatchdog {
     init(_ limits: ServerLimits) { turnLimit = limits.stallMilliseconds / limits.housekeepingMilliseconds }
 
     var isStalled: Bool { turnsWithoutProgress > turnLimit }
+
+    /// Splits a backlog. Progress is reported only after a run, and the whole apply queue can take many seconds.
+    static func runs(of entries: [Entry]) -> [[Entry]] {
+        var runs: [[Entry]] = []
+        var start: Int = 0
+        var bytes: Int = 0
+        for place in entries.indices {
+            if bytes >= runBytes {
+                runs.append(Array(entries[start..<place]))
+                start = place
+                bytes = 0
+            }
+            bytes += entries[place].sizeInBytes
+        }
+        runs.append(start == 0 ? entries : Array(entries[start...]))
+        return runs
+    }
 
     /// - Parameter applicable: the last entry that is both committed and durable here.
     mutating func turn(applied: LogIndex, applicable: LogIndex) {

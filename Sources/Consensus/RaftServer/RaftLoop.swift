@@ -373,7 +373,9 @@ final class RaftLoop {
         watchMajority(now)
         compareClocks()
         if limits.batchGapMilliseconds > 0 { batching.sample(at: now, LoadBatching.ThreadTimes.current) }
-        watchdog.turn(applied: raft.appliedIndex, applicable: min(raft.commitIndex, raft.durableIndex))
+        // No entry can be applied while a snapshot is being installed.
+        let applicable: LogIndex = raft.installingSnapshot == nil ? min(raft.commitIndex, raft.durableIndex) : .zero
+        watchdog.turn(applied: raft.appliedIndex, applicable: applicable)
         // What is overdue behind a backlog is most likely in it, and a copy would only make that longer.
         if raft.standing.leader != nil, !hasApplyBacklog { forwardOrPropose(ports.unanswered(true)) }
         requestReads()

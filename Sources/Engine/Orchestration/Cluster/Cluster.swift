@@ -40,7 +40,7 @@ public final class Cluster: Sendable {
         var isDraining = false
         var isToldToLeave = false
         var hasToldOfDistrust = false
-        var hasCaughtUp = false
+        var catchUp: CatchUpLatch = CatchUpLatch()
         var isWithdrawn = false
     }
 
@@ -231,14 +231,7 @@ public final class Cluster: Sendable {
     public var isDraining: Bool { condition.withLock { $0.isDraining } }
     var isWithdrawn: Bool { condition.withLock { $0.isWithdrawn } }
 
-    /// Whether this boot is close to the commit index, or has been before.
-    func hasCaughtUp(lag: UInt64) -> Bool {
-        let greatestLag: UInt64 = 64
-        return condition.withLock { condition in
-            if lag <= greatestLag { condition.hasCaughtUp = true }
-            return condition.hasCaughtUp
-        }
-    }
+    func hasCaughtUp(lag: UInt64) -> Bool { condition.withLock { $0.catchUp.observe(lag: lag) } }
 
     func tellOfDistrust(_ halted: StateMachineHalt) {
         guard halted.isOfFolder else { return }

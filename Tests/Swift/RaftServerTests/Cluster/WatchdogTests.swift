@@ -60,4 +60,14 @@ struct WatchdogTests {
         watchdog.turn(applied: LogIndex(3), applicable: LogIndex(9))
         #expect(watchdog.isStalled)
     }
+
+    @Test("a backlog is split into runs of bounded size, in order")
+    func runs() {
+        let data: [UInt8] = Array(repeating: 0, count: ApplyWatchdog.runBytes / 2)
+        let entries: [Entry] = (1...5).map {
+            Entry(index: LogIndex($0), term: Term(1), kind: .command, data: data[...])
+        }
+        let runs: [[UInt64]] = ApplyWatchdog.runs(of: entries).map { run in run.map(\.index.rawValue) }
+        #expect(runs == [[1, 2], [3, 4], [5]])
+    }
 }
