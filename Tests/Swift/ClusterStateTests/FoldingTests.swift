@@ -173,7 +173,8 @@ struct FoldingTests {
         #expect(cluster.state.historyLimitBytes == 24 << 30)
     }
 
-    @Test("a conversation is charged only for the checkpoints that it keeps of a folded turn")
+    @Test(
+        "a conversation is charged for the kept checkpoints of a folded turn, and its user for the rest of the packs")
     mutating func chargeOfTurn() throws {
         try cluster.sendTurn("a")
         let holder = try cluster.leaseTurn()
@@ -187,6 +188,14 @@ struct FoldingTests {
         // The references to the slices take some bytes more.
         let expected = plain.state.conversationBytes
         #expect((expected..<expected + 30_000).contains(cluster.state.conversationBytes))
+
+        var state: ClusterState = cluster.state
+        let user: String = try #require(state.task(key("a"))).grant.user
+        state.removeTurn(of: key("a"))
+        let freed: UInt64 = cluster.state.foldedBytes - state.foldedBytes
+        let freedOfUser: UInt64 = cluster.state.foldedBytes(of: user) - state.foldedBytes(of: user)
+        #expect(freed > 40_000 && freed < 110_000)
+        #expect(freedOfUser == freed)
     }
 
     @Test("an awaited message may exceed the task's limits by a quarter", arguments: [true, false])

@@ -92,7 +92,8 @@ extension ClusterState {
 
     private func isValid(_ turn: TurnRecord) -> Bool {
         turn.message.problem(limit: ConversationLimits.messageBytes) == nil
-            && !turn.hasFolded && turn.checkpoints.count <= ConversationLimits.checkpointsPerTurn
+            && !turn.hasFolded && turn.packUser.isEmpty
+            && turn.checkpoints.count <= ConversationLimits.checkpointsPerTurn
             && turn.checkpoints.allSatisfy { $0.value.problem(limit: ConversationLimits.checkpointBytesPerTurn) == nil }
     }
 

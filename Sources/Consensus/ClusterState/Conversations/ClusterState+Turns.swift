@@ -166,6 +166,7 @@ extension ClusterState {
             // A task that is still being restored has fewer checkpoints than the copy from its earlier failure.
             if !hasCommitted, !record.hasRestore, !conversation.hasErasure {
                 copyCheckpoints(of: key, to: &turn)
+                if turn.unusedPackBytes > 0 { turn.packUser = record.grant.user }
                 if conversation.turnsWithCheckpoints.last != number { conversation.turnsWithCheckpoints.append(number) }
             }
         } else {

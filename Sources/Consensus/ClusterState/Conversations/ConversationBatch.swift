@@ -93,6 +93,7 @@ extension ClusterState {
     /// The turn with the bytes of its payloads in it. Blocks on the disk.
     public func inlined(_ turn: TurnRecord) throws(PayloadError) -> TurnRecord {
         var turn = try withCheckpoints(turn)
+        turn.packUser = ""
         turn.message = try inlined(turn.message)
         for place in turn.checkpoints.indices {
             turn.checkpoints[place].value = try inlined(turn.checkpoints[place].value)

@@ -8,6 +8,9 @@ struct ConversationIndex: Sendable {
     private(set) var bytes: UInt64 = 0
     private(set) var ownerBytes = OrderedMap<BytesKey, UInt64>()
     private(set) var queuedTurns = 0
+    /// These count towards the history budget.
+    private(set) var unusedPackBytes: Int = 0
+    private(set) var unusedPackBytesByUser: OrderedMap<UserKey, Int> = OrderedMap()
     var archive = ConversationArchiveIndex()
 
     mutating func conversationChanged(from old: ConversationRecord?, to new: ConversationRecord?) {
@@ -35,6 +38,15 @@ struct ConversationIndex: Sendable {
     mutating func turnChanged(_ key: ConversationRowKey, from old: TurnRecord?, to new: TurnRecord?) {
         if new == nil, let task = old?.task { turns.removeValue(forKey: task) }
         if old == nil, let task = new?.task { turns.updateValue(key, forKey: task) }
+        if let old { countPacks(of: old, by: -1) }
+        if let new { countPacks(of: new, by: 1) }
+    }
+
+    private mutating func countPacks(of turn: TurnRecord, by sign: Int) {
+        let bytes: Int = sign * turn.unusedPackBytes
+        guard bytes != 0 else { return }
+        unusedPackBytes += bytes
+        unusedPackBytesByUser.add(bytes, to: UserKey(turn.packUser))
     }
 }
 

@@ -1,10 +1,14 @@
 /// The disk budget of folded histories, and the brake for a user whose histories take too much.
 extension ClusterState {
     public var historyLimitBytes: UInt64 { indexes.settings.resolvedHistoryLimitBytes }
-    /// The folded bytes of the tasks that are live or not in PostgreSQL yet.
-    public var foldedBytes: UInt64 { UInt64(indexes.folds.foldedBytes) }
+    /// The folded bytes of the tasks that are live or not in PostgreSQL yet, and the rest of the packs that turns keep.
+    public var foldedBytes: UInt64 { UInt64(indexes.folds.foldedBytes + indexes.conversations.unusedPackBytes) }
 
-    public func foldedBytes(of user: String) -> UInt64 { UInt64(indexes.folds.foldedBytesByUser[UserKey(user)] ?? 0) }
+    public func foldedBytes(of user: String) -> UInt64 {
+        let key = UserKey(user)
+        let unused: Int = indexes.conversations.unusedPackBytesByUser[key] ?? 0
+        return UInt64((indexes.folds.foldedBytesByUser[key] ?? 0) + unused)
+    }
 
     var isHistoryBudgetTight: Bool { foldedBytes > historyLimitBytes / 5 * 4 }
 

@@ -98,6 +98,15 @@ extension Sequence<PayloadPart> {
     }
 }
 
+extension TurnRecord {
+    /// What the turn keeps on disk besides its checkpoints, because they share packs with omitted ones.
+    var unusedPackBytes: Int {
+        guard hasFolded || !checkpoints.isEmpty else { return 0 }
+        let slices: [PayloadPart] = payloadParts.filter { $0.sliceLength > 0 && $0.length <= FoldLimits.commandBytes }
+        return slices.payloadShares.reduce(0) { $0 + Int($1.length - $1.foldedBytes) }
+    }
+}
+
 extension StreamRecord: PayloadBearing {
     var payloadParts: [PayloadPart] { hasFoldedLines ? [foldedLines] : [] }
 }

@@ -662,6 +662,12 @@ public nonisolated struct TurnRecord: @unchecked Sendable {
   /// Clears the value of `folded`. Subsequent reads from it will return its default value.
   public mutating func clearFolded() {_uniqueStorage()._folded = nil}
 
+  /// The user who is charged for the unused part of the packs that the checkpoints name (since 13). Only in the state.
+  public var packUser: String {
+    get {_storage._packUser}
+    set {_uniqueStorage()._packUser = newValue}
+  }
+
   public var messageKey: UInt64 {
     get {_storage._messageKey}
     set {_uniqueStorage()._messageKey = newValue}
@@ -1531,7 +1537,7 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0\u{2}(folded\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0\u{2}(folded\0\u{4}Z\u{1}pack_user\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1547,6 +1553,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _checkpoints: [TurnCheckpoint] = []
     var _omittedCheckpoints: UInt32 = 0
     var _folded: FoldedTurn? = nil
+    var _packUser: String = String()
     var _messageKey: UInt64 = 0
     var _reportsTo: UInt64 = 0
 
@@ -1572,6 +1579,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _checkpoints = source._checkpoints
       _omittedCheckpoints = source._omittedCheckpoints
       _folded = source._folded
+      _packUser = source._packUser
       _messageKey = source._messageKey
       _reportsTo = source._reportsTo
     }
@@ -1607,6 +1615,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 13: try { try decoder.decodeSingularFixed64Field(value: &_storage._reportsTo) }()
         case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
         case 240: try { try decoder.decodeSingularMessageField(value: &_storage._folded) }()
+        case 330: try { try decoder.decodeSingularStringField(value: &_storage._packUser) }()
         default: break
         }
       }
@@ -1664,6 +1673,9 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       try { if let v = _storage._folded {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 240)
       } }()
+      if !_storage._packUser.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._packUser, fieldNumber: 330)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1686,6 +1698,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._checkpoints != rhs_storage._checkpoints {return false}
         if _storage._omittedCheckpoints != rhs_storage._omittedCheckpoints {return false}
         if _storage._folded != rhs_storage._folded {return false}
+        if _storage._packUser != rhs_storage._packUser {return false}
         if _storage._messageKey != rhs_storage._messageKey {return false}
         if _storage._reportsTo != rhs_storage._reportsTo {return false}
         return true
