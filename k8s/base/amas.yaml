@@ -18,6 +18,9 @@ http:
   api_key_file: /run/secrets/amas/api-key
   # The preStop hook has waited for the balancers already.
   balancer_milliseconds: 1000
+  # The defaults do not fit in a gateway's memory limit; docs/kubernetes.md has the sum.
+  model_in_flight_megabytes: 192
+  value_in_flight_megabytes: 64
   # Where ingress controllers are. The network policy decides who of these ranges gets through.
   trusted_proxies: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
 admin:

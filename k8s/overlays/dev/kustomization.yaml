@@ -23,4 +23,9 @@ patches:
 configMapGenerator:
   - name: amas-settings
     behavior: merge
-    literals: [AMAS_LOG_FORMAT=text, AMAS_CLUSTER_ADMISSION_MEGABYTES=128, AMAS_EXECUTOR_TOOL_THREADS=2]
+    literals:
+      - AMAS_LOG_FORMAT=text
+      - AMAS_CLUSTER_ADMISSION_MEGABYTES=128
+      - AMAS_EXECUTOR_TOOL_THREADS=2
+      - AMAS_HTTP_MODEL_IN_FLIGHT_MEGABYTES=32
+      - AMAS_HTTP_VALUE_IN_FLIGHT_MEGABYTES=16
