@@ -42,6 +42,8 @@ public struct APILimits: Sendable {
     public var promptBytesInFlight = 512 << 20
     /// The large bodies and values of all other requests together. Each needs several times its size in memory.
     public var valueBytesInFlight = 128 << 20
+    /// Bodies between this size and a large one have a second pool of `valueBytesInFlight`.
+    var uncountedBodyBytes: Int { 16 << 10 }
     public var promptValues = 4 << 20
     /// `parameters` of a task or a step, as JSON text.
     public var parametersBytes = 1 << 20

@@ -153,10 +153,11 @@ public final class APIServer: Sendable {
                 maxHeaderFieldSize: limits.headerBytes, maxHeaderListSize: limits.headerBytes,
                 maxHeaderFieldCount: limits.headerFields))
         return HTTPServerBuilder { [group, condition = context.condition] responder in
+            let sweeper = ConnectionSweeper(limit: limits.connections)
             let plain = HTTP1Channel(responder: responder, configuration: http)
-            guard let certificate else { return LoopedChannel(plain, on: group) }
+            guard let certificate else { return LoopedChannel(plain, on: group, sweeper: sweeper) }
             let secure = SecureChannel(http: plain, certificate: certificate, condition: condition, limits: limits)
-            return LoopedChannel(secure, on: group)
+            return LoopedChannel(secure, on: group, sweeper: sweeper)
         }
     }
 

@@ -129,4 +129,15 @@ struct HTTP2Tests {
             #expect(try await client.isEndedByServer())
         }
     }
+
+    @Test("an idle connection is closed when the node has no free one")
+    func shortage() async throws {
+        try await run({ ($0.connections, $0.idleSeconds) = (2, 3_600) }) { node, connect async throws in
+            let client = try await connect()
+            #expect(try await client.request("GET", "/livez", key: nil).status == 200)
+            let second = try await RawConnection.open(port: node.port)
+            defer { second.close() }
+            #expect(try await client.isEndedByServer())
+        }
+    }
 }

@@ -1,6 +1,7 @@
 import APISupport
 import Access
 import ClusterState
+import Foundation
 import JSON
 import LoopbackClient
 import LoopbackServer
@@ -62,11 +63,9 @@ struct UserSharesTests {
         }
     }
 
-    @Test("the backlog of one user's integration stops only that user, and drops no action")
+    @Test("the backlog of one user's integration stops only that user, and drops no action while the reserve lasts")
     func backlog() async throws {
-        var limits = Limits.version1
-        limits.liveDocumentBytes = 100_000
-        try await AutomationRig.run(cluster: TestCluster(initial: ClusterState(limits: limits))) { rig in
+        try await AutomationRig.run(cluster: smallCluster()) { rig in
             let bob: String = try await rig.node.newcomer("bob", .manager)
             try await rig.call("POST", "/integrations", definition(of: "integration", named: "full", rig))
             try await rig.call("POST", "/integrations", definition(of: "integration", named: "other", rig), key: bob)
@@ -102,6 +101,79 @@ struct UserSharesTests {
             let created: JSONValue = try await rig.call("POST", "/tasks", Self.task, key: bob)
             try await rig.call("POST", "/tasks/\(created["task_id"]?.stringValue ?? "")/cancel", [:])
             try await rig.until("/rules/report") { $0["last_firing"]?["outcome"] == "queued" }
+
+            try fill(to: 160_000, withCopiesIn: "delivery", of: rig.node.cluster)
+            try await cancelNewTask(rig, key: bob)
+            try await rig.until("/rules/report") { $0["last_firing"]?["outcome"] == "failed" }
+        }
+    }
+
+    /// Copies the first open document of a collection. The copies are in no queue, so they stay.
+    private func fill(to bytes: UInt64, withCopiesIn collection: String, of cluster: TestCluster) throws {
+        let documents: [StoredDocument] = cluster.state.documents("default", collection).filter { !$0.record.isHistory }
+        let original: StoredDocument = try #require(documents.first)
+        var change = DocumentChange()
+        change.collection = collection
+        change.record.tags = original.record.tags
+        change.record.body = original.record.body
+        for number in 0..<1_000 where cluster.state.documentBytes.used < bytes {
+            var command = DocumentsChanged()
+            change.id = "\(original.id)-\(number)"
+            command.changes = [change]
+            _ = cluster.apply(.documentsChanged(command), inSession: true)
+        }
+    }
+
+    private func cancelNewTask(_ rig: AutomationRig, _ task: JSONValue = UserSharesTests.task, key: String) async throws
+    {
+        let created: JSONValue = try await rig.call("POST", "/tasks", task, key: key)
+        try await rig.call("POST", "/tasks/\(created["task_id"]?.stringValue ?? "")/cancel", [:])
+    }
+
+    private func smallCluster() -> TestCluster {
+        var limits = Limits.version1
+        limits.liveDocumentBytes = 100_000
+        return TestCluster(initial: ClusterState(limits: limits))
+    }
+
+    @Test("a user's callbacks count towards their share in sum")
+    func callbacks() async throws {
+        try await AutomationRig.run(cluster: smallCluster(), reply: { _, _ in .json(500, "{}") }) { rig in
+            let bob: String = try await rig.node.newcomer("bob", .manager)
+            let task: JSONValue = [
+                "title": "t", "task_type": "code_analysis", "target": ".", "auto_execute": false,
+                "callback_url": .string(rig.platform.url("/done")),
+            ]
+            try await cancelNewTask(rig, task, key: bob)
+            try await rig.until("/automation") { $0["pending_deliveries"] == 1 }
+            try fill(to: 120_000, withCopiesIn: "delivery", of: rig.node.cluster)
+            try await rig.call("POST", "/tasks", Self.task, expect: 503, key: bob)
+            try await rig.call("POST", "/tasks", Self.task)
+        }
+    }
+
+    @Test("task events stop waiting for a slow rule before they fill the reserve")
+    func slowRule() async throws {
+        try await AutomationRig.run(cluster: smallCluster()) { rig in
+            let rule: JSONValue = [
+                "name": "slow", "source": "tasks", "events": ["task.cancelled"], "task": Self.task, "max_per_minute": 1,
+            ]
+            try await rig.call("POST", "/rules", rule)
+            var backlog = DocumentChange()
+            backlog.collection = "event"
+            backlog.id = "tasks/backlog"
+            backlog.record.body = Data(repeating: 32, count: 160_000)
+            var command = DocumentsChanged()
+            command.changes = [backlog]
+            _ = rig.node.cluster.apply(.documentsChanged(command), inSession: true)
+            // The first event of each minute fires.
+            var outcome: String?
+            for _ in 0..<5 where outcome != "failed" {
+                try await cancelNewTask(rig, key: TestNode.key)
+                try await rig.settle()
+                outcome = try await rig.call("GET", "/rules/slow")["last_firing"]?["outcome"]?.stringValue
+            }
+            #expect(outcome == "failed")
         }
     }
 
@@ -129,5 +201,42 @@ struct UserSharesTests {
         }
         let afterwards: Bool? = await waits.run(limit: 1) { true }
         #expect(during == [false, true] && afterwards == true)
+    }
+
+    @Test("at the limit of connections an idle one is closed, and one with a request stays")
+    func connections() async throws {
+        try await TestNode.run(configure: { ($0.limits.connections, $0.limits.idleSeconds) = (2, 3_600) }) {
+            node async throws in
+            let body: String = Self.task.text
+            let busy = try await RawConnection.open(port: node.port)
+            try await busy.send(
+                "POST /api/v1/tasks HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer \(TestNode.key)\r\n"
+                    + "Content-Type: application/json\r\nExpect: 100-continue\r\nContent-Length: \(body.utf8.count)\r\n\r\n"
+            )
+            _ = await busy.read("HTTP/1.1 100 Continue\r\n\r\n".utf8.count)
+            let idle = try await RawConnection.open(port: node.port)
+            let isOpen: Bool = await idle.readMore()
+            #expect(!isOpen)
+            try await busy.send(body)
+            #expect(await busy.response()?.status == 201)
+        }
+    }
+
+    @Test("a user who has all memory for bodies can send only short ones, and another user is served")
+    func bodies() async throws {
+        try await TestNode.runWithUsers { node async throws in
+            let ann: String = try await node.newcomer("ann", .user)
+            let bob: String = try await node.newcomer("bob", .user)
+            let limit: Int = APILimits().valueBytesInFlight
+            let condition: ServerCondition = node.api.context.condition
+            _ = condition.withBodyBytes(isProxied: false) { $0.take(limit, for: "ann", limit: limit, reserve: 0) }
+            let long: String = Self.task.text + String(repeating: " ", count: 17_000)
+            #expect(try await node.request("POST", "/api/v1/tasks", body: Self.task.text, key: ann).status == 201)
+            #expect(try await node.request("POST", "/api/v1/tasks", body: long, key: bob).status == 201)
+            #expect(try await node.request("POST", "/api/v1/tasks", body: long, key: ann).status == 503)
+            while condition.withBodyBytes(isProxied: false, { $0.total }) > limit {
+                try await Task.sleep(for: .milliseconds(1))
+            }
+        }
     }
 }

@@ -32,4 +32,18 @@ struct RequestSharesTests {
         second.end()
         #expect(pool.usage.held == 0 && overdraft.usage.held == 0)
     }
+
+    @Test("each part of a streamed response counts until it is written")
+    func parts() async {
+        let size: Int = 2 * RequestMemory.smallBytes
+        let pool = FairSemaphore(capacity: size, waitingLimit: 4)
+        let request = RequestMemory(in: pool, overdraft: FairSemaphore(capacity: 1, waitingLimit: 4), for: "ann")
+        for _ in 0..<2 {
+            await RequestMemory.withPart(of: request) {
+                _ = await RequestMemory.current?.reserve(size)
+                #expect(pool.usage.held == size)
+            }
+            #expect(pool.usage.held == 0)
+        }
+    }
 }

@@ -10,7 +10,9 @@ public enum DocumentName {
     static let deliveryTaskTag: Int = 2
     /// The position of the integration's ID among a delivery's tags.
     static let deliveryIntegrationTag: Int = 1
-    /// The collection of receipts. The first tag of one, if it has any, is the ID of its integration.
+    /// The position of the tag that a callback is charged to, since it has no integration.
+    static let deliveryUserTag: Int = 3
+    /// The collection of receipts. The first tag of one, if it has any, stands for its integration or its user.
     static let receipt: String = "receipt"
     /// The source of task events.
     public static let tasks: String = "tasks"

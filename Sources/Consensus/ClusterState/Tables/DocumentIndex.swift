@@ -91,7 +91,9 @@ struct DocumentIndex: Sendable {
         guard let name = key.documentName else { return nil }
         let id: String? =
             switch name.collection {
-            case DocumentName.delivery: record.tags.dropFirst(DocumentName.deliveryIntegrationTag).first
+            case DocumentName.delivery:
+                record.tags.dropFirst(DocumentName.deliveryUserTag).first
+                    ?? record.tags.dropFirst(DocumentName.deliveryIntegrationTag).first
             case DocumentName.event: DocumentName.source(ofEvent: name.id)
             case DocumentName.receipt: record.tags.first
             default: nil

@@ -102,7 +102,8 @@ package struct Delivery: Codable, Sendable {
 
     /// - Parameter due: when an open delivery is looked at next.
     func store(in transaction: inout Transaction, due: Wall, if condition: Transaction.Condition) {
-        let tags = [status.rawValue, integrationID ?? Self.callback, taskID ?? ""]
+        var tags: [String] = [status.rawValue, integrationID ?? Self.callback, taskID ?? ""]
+        if let callback { tags.append(shareTag(of: callback.user)) }
         let queue = isOpen ? queue : status == .uncertain ? Self.inbox : ""
         var record = DocumentRecord(self, tags: tags, queue: queue, due: due)
         record.isHistory = queue.isEmpty

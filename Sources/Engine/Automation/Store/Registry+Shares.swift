@@ -1,5 +1,8 @@
 package import ClusterState
 
+/// Takes the place of an integration's ID in the documents that are charged directly to a user.
+func shareTag(of user: String) -> String { "user/\(digest(user))" }
+
 extension Rule {
     package var holder: String { owner.name }
 }
@@ -42,10 +45,10 @@ extension ClusterState {
         [Rule.registry.table(in: self), Schedule.registry.table(in: self), Integration.registry.table(in: self)]
     }
 
-    /// The bytes of events, deliveries and receipts, by the user who has created their integration.
+    /// The bytes of events, deliveries and receipts, by the user who has their integration, callback or rule.
     package var integrationMemory: SharedTable {
         SharedTable(name: "integration_memory", limit: documentLimit, total: Int(documentBytes.used)) { user in
-            self.documents(.integration).reduce(0) { sum, document in
+            self.documents(.integration).reduce(self.heldBytes(ofIntegration: shareTag(of: user))) { sum, document in
                 let bytes: Int = self.heldBytes(ofIntegration: document.id)
                 return bytes > 0 && document.decoded(Integration.self)?.holder == user ? sum + bytes : sum
             }
@@ -54,6 +57,16 @@ extension ClusterState {
 
     private var usesDocumentReserve: Bool {
         machineVersion >= Self.reservesSince && documentBytes.used >= documentBytes.limit
+    }
+
+    /// Whether half of the reserve is used. The tasks of other users cannot be refused for a rule that sees them, so
+    /// from here on its firings fail if they would add to a backlog.
+    var isDocumentReserveLow: Bool { usesDocumentReserve && documentBytes.used >= documentBytes.limit / 2 * 3 }
+
+    /// Whether task events must not wait for a rule. Together they have the share of one user.
+    var hasTaskEventBacklog: Bool {
+        isDocumentReserveLow
+            && !documentLimit.admits(total: Int(documentBytes.used), own: heldBytes(ofIntegration: DocumentName.tasks))
     }
 
     /// Whether the user must not submit tasks, because their events could add further deliveries.

@@ -45,6 +45,13 @@ public final class RequestMemory: Sendable {
         return take(bytes, overdraws: await overdrawing.value)
     }
 
+    /// Runs one part of a streamed response. What the part reserves is free again when it returns.
+    public static func withPart(of request: RequestMemory?, _ body: () async throws -> Void) async rethrows {
+        let part: RequestMemory? = request.map { RequestMemory(in: $0.pool, overdraft: $0.overdraft, for: $0.owner) }
+        defer { part?.end() }
+        try await $current.withValue(part) { try await body() }
+    }
+
     /// Call it once the response is written.
     public func end() {
         let permits = state.withLock { state in

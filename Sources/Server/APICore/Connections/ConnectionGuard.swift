@@ -55,6 +55,7 @@ final class ConnectionGuard: ChannelInboundHandler, NIOHTTP2FrameDelegate {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         switch event {
         case is ChannelShouldQuiesceEvent: leave()
+        case let shortage as ConnectionShortage: if streams.isEmpty, idleSince <= shortage.idleSince { leave() }
         // A client that sends nothing more cannot take anything more either: it would have to make room.
         case ChannelEvent.inputClosed: context.close(promise: nil)
         default: context.fireUserInboundEventTriggered(event)

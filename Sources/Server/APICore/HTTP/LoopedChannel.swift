@@ -6,17 +6,20 @@ import Synchronization
 /// Connections that are served on their event loop's own thread, so that no request is passed to another one and back.
 struct LoopedChannel<Base: ServerChildChannel>: ServerChildChannel {
     let base: Base
+    let sweeper: ConnectionSweeper
     let executors: [ObjectIdentifier: LoopExecutor]
 
     /// - Parameter group: on whose loops the connections are.
-    init(_ base: Base, on group: any EventLoopGroup) {
+    init(_ base: Base, on group: any EventLoopGroup, sweeper: ConnectionSweeper) {
+        self.sweeper = sweeper
         self.base = base
         let loops = group.makeIterator().map { (ObjectIdentifier($0), LoopExecutor($0)) }
         executors = Dictionary(uniqueKeysWithValues: loops)
     }
 
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Base.Value> {
-        base.setup(channel: channel, logger: logger)
+        sweeper.add(channel)
+        return base.setup(channel: channel, logger: logger)
     }
 
     func handle(value: Base.Value, logger: Logger) async {

@@ -34,8 +34,8 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
     private var isLastAnswer = false
     /// This handler has had the last word: what others write is dropped.
     private var hasEnded = false
-    /// When the request came, or its answer last went on.
-    private var since = NIODeadline.distantFuture
+    /// When the connection or the request came, or its answer last went on.
+    private var since = NIODeadline.now()
     private var answerBegan = NIODeadline.distantFuture
     /// What is done for this client alone.
     private var watch: ClientWatch?
@@ -91,6 +91,9 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
         // Whoever closes the connection is first seen to send nothing more.
         if case .inputClosed? = event as? ChannelEvent { clientIsGone() }
         if event is TimeCheck { return timeUp(context) }
+        if let shortage = event as? ConnectionShortage, outstanding == 0, since <= shortage.idleSince {
+            return context.close(promise: nil)
+        }
         context.fireUserInboundEventTriggered(event)
     }
 

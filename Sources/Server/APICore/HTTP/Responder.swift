@@ -32,8 +32,11 @@ struct Responder: RequestHandler {
         var call = makeCall(request.head, channel)
         var answer: Answer
         var heldBytes = 0
+        var isProxied: Bool = false
         defer {
-            if heldBytes > 0 { context.condition.bodyBytes.withLock { $0.release(heldBytes, of: call.shareOwner) } }
+            if heldBytes > 0 {
+                context.condition.withBodyBytes(isProxied: isProxied) { $0.release(heldBytes, of: call.shareOwner) }
+            }
         }
         var memory: RequestMemory?
         defer { memory?.end() }
@@ -49,6 +52,7 @@ struct Responder: RequestHandler {
                 if !route.traits.isProxied, let caller = call.principal {
                     memory = RequestMemory(in: context.valueMemory, overdraft: context.valueOverdraft, for: caller.name)
                 }
+                isProxied = route.traits.isProxied
                 try await readBody(route, request, &call, writer, channel, memory, heldBytes: &heldBytes)
                 let complete = call
                 let handle = { [memory] in
@@ -260,7 +264,10 @@ struct Responder: RequestHandler {
         var isReserved: Bool = length != nil
         for try await buffer in request.body {
             guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit, route) }
-            if route.traits.isProxied { try hold(buffer.readableBytes, for: call.shareOwner, in: &heldBytes) }
+            let size: Int = length ?? body.count + buffer.readableBytes
+            if route.traits.isProxied || size > limits.uncountedBodyBytes && size <= RequestMemory.smallBytes {
+                try hold(buffer.readableBytes, for: call.shareOwner, isProxied: route.traits.isProxied, in: &heldBytes)
+            }
             if !isReserved, body.count > RequestMemory.smallBytes {
                 try await reserve(limit, in: memory)
                 isReserved = true
@@ -293,18 +300,21 @@ struct Responder: RequestHandler {
         throw problem
     }
 
-    /// A proxied body stays in memory until its response ends, which can take minutes.
-    private func hold(_ count: Int, for user: String, in heldBytes: inout Int) throws(Problem) {
-        let limit: Int = limits.promptBytesInFlight
-        if context.condition.bodyBytes.withLock({ $0.take(count, for: user, limit: limit, reserve: limit / 4) }) {
+    /// A body stays in memory until its response ends, which can take minutes.
+    private func hold(_ count: Int, for user: String, isProxied: Bool, in heldBytes: inout Int) throws(Problem) {
+        let limit: Int = isProxied ? limits.promptBytesInFlight : limits.valueBytesInFlight
+        let fits: Bool = context.condition.withBodyBytes(isProxied: isProxied) {
+            $0.take(count, for: user, limit: limit, reserve: limit / 4)
+        }
+        if fits {
             heldBytes += count
             return
         }
         metrics.refusals.with("in_flight").increment()
-        var problem = Problem(
-            .overloaded,
-            "this node holds \(limits.promptBytesInFlight >> 20) MiB of model requests (http.model_in_flight_megabytes)"
-        )
+        let kind: String =
+            isProxied
+            ? "model requests (http.model_in_flight_megabytes)" : "request bodies (http.value_in_flight_megabytes)"
+        var problem = Problem(.overloaded, "this node holds \(limit >> 20) MiB of \(kind)")
         problem.closesConnection = true
         throw problem
     }

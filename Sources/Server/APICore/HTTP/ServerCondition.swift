@@ -9,7 +9,9 @@ package final class ServerCondition: Sendable {
     /// The requests that were admitted to a route, by user.
     let requests: Mutex<SharedCount> = Mutex(SharedCount())
     /// The bytes of proxied bodies in memory, by user.
-    let bodyBytes: Mutex<SharedCount> = Mutex(SharedCount())
+    private let proxiedBytes: Mutex<SharedCount> = Mutex(SharedCount())
+    /// The same of the other bodies that are too small for `RequestMemory`.
+    private let smallBodyBytes: Mutex<SharedCount> = Mutex(SharedCount())
     private let leaving = Atomic<Bool>(false)
     private let draining = Atomic<Bool>(false)
     private let dateLine = Mutex<(second: Int64, text: String)>((.min, ""))
@@ -17,6 +19,10 @@ package final class ServerCondition: Sendable {
     /// Counts a request in; returns how many there are.
     package func enter() -> Int { inFlight.wrappingAdd(1, ordering: .relaxed).newValue }
     package func leave() { inFlight.wrappingSubtract(1, ordering: .relaxed) }
+
+    func withBodyBytes<Value: Sendable>(isProxied: Bool, _ body: (inout SharedCount) -> Value) -> Value {
+        isProxied ? proxiedBytes.withLock { body(&$0) } : smallBodyBytes.withLock { body(&$0) }
+    }
 
     var requestsInFlight: Int { inFlight.load(ordering: .relaxed) }
 

@@ -57,8 +57,8 @@ extension TaskSubmission {
         if cluster.state.hasIntegrationBacklog(call.caller.name) {
             throw Problem(
                 .overloaded,
-                "your share of the memory for events and deliveries is used up; enable or repair your integrations, "
-                    + "or discard pending deliveries")
+                "your share of the memory for events and deliveries is used up; enable or repair your integrations "
+                    + "and callback receivers, or discard pending deliveries")
         }
         guard draft.spec.hasAutomation else { return }
         let settings = draft.spec.automation

@@ -47,7 +47,9 @@ package struct ExportRoute: RouteGroup, RequestHandler {
         guard !jobs.isEmpty else { throw Problem(.wrongState, "the task has no unfinished step for a worker") }
         for job in jobs { try requireWork(on: job, call, in: live) }
         note(.done, "task/\(key.id)", call)
-        let export = TaskExport(task: document, jobs: jobs, state: state, tasks: work.tasks, values: work.values)
+        let export = TaskExport(
+            task: document, jobs: jobs, state: state, tasks: work.tasks, values: work.values,
+            memory: RequestMemory.current)
         return .stream(type: "application/json") { write in try await export.write(to: write) }
     }
 

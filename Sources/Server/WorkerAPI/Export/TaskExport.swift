@@ -2,6 +2,7 @@ import APICore
 import APISupport
 import ClusterState
 import JSON
+import Orchestration
 import Storage
 import SwiftProtobuf
 import Workers
@@ -18,6 +19,7 @@ struct TaskExport: Sendable {
     let state: ClusterState
     let tasks: TaskReader
     let values: ValueStore
+    let memory: RequestMemory?
 
     func write(to output: Output) async throws {
         let head = Self.openObject { json in
@@ -36,7 +38,9 @@ struct TaskExport: Sendable {
     }
 
     private func write(_ job: JobView, to output: Output) async throws {
-        try await output(try await Problem.offLoop { try await head(of: job) })
+        try await RequestMemory.withPart(of: memory) {
+            try await output(try await Problem.offLoop { try await head(of: job) })
+        }
         let (rows, messages) = try await Problem.offLoop {
             let rows = state.checkpoints(of: task.key, step: job.record.step).filter { !$0.isApproval }
             return (Self.inStoringOrder(rows), Self.inStoringOrder(state.mailbox(of: task.key)))
@@ -68,7 +72,9 @@ struct TaskExport: Sendable {
         try await output(Array(#","\#(name)":["#.utf8))
         for (place, row) in rows.enumerated() {
             if place > 0 { try await output(Array(",".utf8)) }
-            try await output(try await Problem.offLoop { try encode(row, try await content(of: row.record)) })
+            try await RequestMemory.withPart(of: memory) {
+                try await output(try await Problem.offLoop { try encode(row, try await content(of: row.record)) })
+            }
         }
         try await output(Array("]".utf8))
     }
