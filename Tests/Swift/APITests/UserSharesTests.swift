@@ -63,7 +63,7 @@ struct UserSharesTests {
         }
     }
 
-    @Test("the backlog of one user's integration stops only that user, and drops no action while the reserve lasts")
+    @Test("the backlog of one user's integration stops only that user, and drops no action")
     func backlog() async throws {
         try await AutomationRig.run(cluster: smallCluster()) { rig in
             let bob: String = try await rig.node.newcomer("bob", .manager)
@@ -101,10 +101,6 @@ struct UserSharesTests {
             let created: JSONValue = try await rig.call("POST", "/tasks", Self.task, key: bob)
             try await rig.call("POST", "/tasks/\(created["task_id"]?.stringValue ?? "")/cancel", [:])
             try await rig.until("/rules/report") { $0["last_firing"]?["outcome"] == "queued" }
-
-            try fill(to: 160_000, withCopiesIn: "delivery", of: rig.node.cluster)
-            try await cancelNewTask(rig, key: bob)
-            try await rig.until("/rules/report") { $0["last_firing"]?["outcome"] == "failed" }
         }
     }
 
@@ -149,31 +145,6 @@ struct UserSharesTests {
             try fill(to: 120_000, withCopiesIn: "delivery", of: rig.node.cluster)
             try await rig.call("POST", "/tasks", Self.task, expect: 503, key: bob)
             try await rig.call("POST", "/tasks", Self.task)
-        }
-    }
-
-    @Test("task events stop waiting for a slow rule before they fill the reserve")
-    func slowRule() async throws {
-        try await AutomationRig.run(cluster: smallCluster()) { rig in
-            let rule: JSONValue = [
-                "name": "slow", "source": "tasks", "events": ["task.cancelled"], "task": Self.task, "max_per_minute": 1,
-            ]
-            try await rig.call("POST", "/rules", rule)
-            var backlog = DocumentChange()
-            backlog.collection = "event"
-            backlog.id = "tasks/backlog"
-            backlog.record.body = Data(repeating: 32, count: 160_000)
-            var command = DocumentsChanged()
-            command.changes = [backlog]
-            _ = rig.node.cluster.apply(.documentsChanged(command), inSession: true)
-            // The first event of each minute fires.
-            var outcome: String?
-            for _ in 0..<5 where outcome != "failed" {
-                try await cancelNewTask(rig, key: TestNode.key)
-                try await rig.settle()
-                outcome = try await rig.call("GET", "/rules/slow")["last_firing"]?["outcome"]?.stringValue
-            }
-            #expect(outcome == "failed")
         }
     }
 

@@ -55,20 +55,6 @@ extension Automation {
             document = stored
             return true
         }
-        /// Records a failed firing for a rule that the event cannot wait for. Returns the result of `save`.
-        func abandon(_ rule: Rule, _ item: Trigger.Item, _ waiting: WaitingMessage?) async throws(AutomationError)
-            -> Bool
-        {
-            var firing = Firing(ruleID: rule.id, item: item.key, wall: now, outcome: .failed)
-            firing.error = "the memory for waiting task events is full; check max_per_minute and the owner's quotas"
-            var transaction = Transaction()
-            transaction.put(DocumentRecord(firing), in: .status, rule.statusID, lifetime: Self.keyLifetime)
-            waiting?.unmark(in: &transaction)
-            entry.firings.append(firing)
-            guard try await save(transaction) else { return false }
-            report(firing, of: rule)
-            return true
-        }
         if let event = document.taskEvent, event.kind != .approvalRequired, !entry.hasCalledBack,
             !document.record.automation.callbackURL.isEmpty
         {
@@ -94,12 +80,7 @@ extension Automation {
                     else { continue }
                     let waiting = WaitingMessage(of: rule, item, eventID: document.id, receivedWall: entry.receivedWall)
                     let isBehind = waiting?.isBehindAnother(in: log.state) == true
-                    let mayWait: Bool = document.record.taskEvent.isEmpty || !log.state.hasTaskEventBacklog
                     if let later = isBehind ? WaitingMessage.retryTime(after: now) : throttle.admit(rule, at: now) {
-                        guard mayWait else {
-                            guard try await abandon(rule, item, waiting) else { return .now }
-                            continue
-                        }
                         if let mark = waiting?.marking(in: log.state), try await !save(mark) { return .now }
                         postponed = min(later, postponed ?? later)
                         break
@@ -119,12 +100,8 @@ extension Automation {
                     } catch {
                         throttle.refund(rule)
                         guard !error.isClusterFault else { throw error }
-                        entry.firings = committed
-                        guard mayWait else {
-                            guard try await abandon(rule, item, waiting) else { return .now }
-                            continue
-                        }
                         // The other rules fire now, and the event is retried for this one.
+                        entry.firings = committed
                         if let mark = waiting?.marking(in: log.state), try await !save(mark) { return .now }
                         failure = error
                         break
@@ -251,12 +228,6 @@ extension Automation {
                 let reason = state.shareRefusal(forIntegration: request.integration.id)
             {
                 throw .unavailable(reason)
-            }
-            // The tasks of the integration's owner are refused at submission instead.
-            if state.isDocumentReserveLow, let task = delivery.taskOwnership, task.owner != request.integration.holder,
-                let reason = state.shareRefusal(forIntegration: request.integration.id)
-            {
-                throw .conflict(reason)
             }
             delivery.create(in: &transaction)
             (firing.outcome, firing.deliveryID) = (.queued, delivery.id)

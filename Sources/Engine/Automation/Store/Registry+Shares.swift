@@ -59,16 +59,6 @@ extension ClusterState {
         machineVersion >= Self.reservesSince && documentBytes.used >= documentBytes.limit
     }
 
-    /// Whether half of the reserve is used. The tasks of other users cannot be refused for a rule that sees them, so
-    /// from here on its firings fail if they would add to a backlog.
-    var isDocumentReserveLow: Bool { usesDocumentReserve && documentBytes.used >= documentBytes.limit / 2 * 3 }
-
-    /// Whether task events must not wait for a rule. Together they have the share of one user.
-    var hasTaskEventBacklog: Bool {
-        isDocumentReserveLow
-            && !documentLimit.admits(total: Int(documentBytes.used), own: heldBytes(ofIntegration: DocumentName.tasks))
-    }
-
     /// Whether the user must not submit tasks, because their events could add further deliveries.
     package func hasIntegrationBacklog(_ user: String) -> Bool {
         usesDocumentReserve && !hasRoom(in: integrationMemory, for: user)
