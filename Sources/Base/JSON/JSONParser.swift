@@ -222,25 +222,21 @@ extension JSONParser {
         let start = position
         position += 1
         let content = position
-        while position < bytes.count {
-            let byte = bytes[position]
-            if byte == UInt8(ascii: "\"") {
-                let text = try validated(UnsafeBufferPointer(rebasing: bytes[content..<position]), start)
-                position += 1
-                return text
-            }
-            if byte == UInt8(ascii: "\\") { return try escapedString(start) }
-            guard byte >= 0x20 else { throw failure(.controlCharacter) }
-            position += 1
-        }
-        throw failure(.unexpectedEnd)
+        position = RawJSON.endOfPlainText(from: content, in: bytes)
+        guard position < bytes.count else { throw failure(.unexpectedEnd) }
+        if bytes[position] == UInt8(ascii: "\\") { return try escapedString(start) }
+        guard bytes[position] == UInt8(ascii: "\"") else { throw failure(.controlCharacter) }
+        let text = try validated(UnsafeBufferPointer(rebasing: bytes[content..<position]), start)
+        position += 1
+        return text
     }
 
     private func validated(_ content: some Collection<UInt8>, _ start: Int) throws(JSONError) -> String {
         guard content.count <= limits.stringBytes else {
             throw failure(.stringTooLong(limitBytes: limits.stringBytes), at: start)
         }
-        if limits.isLenient { return String(decoding: content, as: UTF8.self) }
+        // Unlike the validating initializer, this one is specialized for the caller's collection.
+        if limits.isLenient || content.reduce(0, |) < 0x80 { return String(decoding: content, as: UTF8.self) }
         guard let text = String(validating: content, as: UTF8.self) else { throw failure(.invalidUTF8, at: start) }
         return text
     }
@@ -262,8 +258,9 @@ extension JSONParser {
             case 0..<0x20:
                 throw failure(.controlCharacter)
             default:
-                content.append(byte)
-                position += 1
+                let end = RawJSON.endOfPlainText(from: position, in: bytes)
+                content.append(contentsOf: UnsafeBufferPointer(rebasing: bytes[position..<end]))
+                position = end
             }
         }
         throw failure(.unexpectedEnd)

@@ -49,7 +49,7 @@ public enum RawJSON {
             let isName = text[position...].first { $0 > 0x20 } == UInt8(ascii: ":")
             guard !isName, let original = decoded(text[opening...closing]) else { continue }
             let changed = change(original)
-            guard !changed.utf8.elementsEqual(original.utf8) else { continue }
+            guard Array(changed.utf8) != Array(original.utf8) else { continue }
             result += text[copied..<opening]
             result += JSONValue.string(changed).written()
             copied = position
@@ -93,10 +93,38 @@ public enum RawJSON {
 
     /// The place of the closing quote.
     static func endOfString(from content: Int, in text: UnsafeBufferPointer<UInt8>) -> Int {
-        var position = content
+        var position = endOfPlainText(from: content, in: text)
         while position < text.count, text[position] != UInt8(ascii: "\"") {
             position += text[position] == UInt8(ascii: "\\") ? 2 : 1
+            position = endOfPlainText(from: position, in: text)
         }
         return position
+    }
+
+    /// The place of the first quote, backslash or control character, or the end of the text.
+    static func endOfPlainText(from start: Int, in text: UnsafeBufferPointer<UInt8>) -> Int {
+        let quote = UInt8(ascii: "\"")
+        let backslash = UInt8(ascii: "\\")
+        var position = start
+        while position + 8 <= text.count {
+            let word = UnsafeRawBufferPointer(text).loadUnaligned(fromByteOffset: position, as: UInt64.self)
+            if word.hasByte(below: 0x20) || word.hasByte(quote) || word.hasByte(backslash) { break }
+            position += 8
+        }
+        while position < text.count, text[position] >= 0x20, text[position] != quote, text[position] != backslash {
+            position += 1
+        }
+        return position
+    }
+}
+
+extension UInt64 {
+    private init(eachByte byte: UInt8) { self = UInt64(byte) &* 0x0101_0101_0101_0101 }
+
+    fileprivate func hasByte(_ byte: UInt8) -> Bool { (self ^ UInt64(eachByte: byte)).hasByte(below: 1) }
+
+    /// The subtraction sets the top bit of such a byte. The limit is at most 128.
+    fileprivate func hasByte(below limit: UInt8) -> Bool {
+        (self &- UInt64(eachByte: limit)) & ~self & UInt64(eachByte: 0x80) != 0
     }
 }

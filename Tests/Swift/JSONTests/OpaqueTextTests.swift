@@ -22,6 +22,20 @@ struct OpaqueTextTests {
         }
     }
 
+    @Test("every byte of a string is recognized at every position in a word", arguments: 0..<17)
+    func positions(position: Int) {
+        let head = String(repeating: "a", count: position)
+        let tail = String(repeating: "é", count: 9)
+        func parsed(_ middle: [UInt8]) -> String? {
+            try? JSONReader.read(Array("\"\(head)".utf8) + middle + "\(tail)\"".utf8, limits: JSONLimits()).stringValue
+        }
+        for byte in UInt8.min...UInt8.max {
+            let isPlain = (0x20..<0x80).contains(byte) && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
+            #expect(parsed([byte]) == (isPlain ? "\(head)\(Unicode.Scalar(byte))\(tail)" : nil))
+        }
+        #expect(parsed(Array(#"\"\#(head)\\"#.utf8)) == "\(head)\"\(head)\\\(tail)")
+    }
+
     @Test(
         "an array is split at its own commas only",
         arguments: [
