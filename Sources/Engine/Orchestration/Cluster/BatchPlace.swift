@@ -28,7 +28,9 @@ package final class BatchPlace: Sendable {
 
     /// Nil if the command needs an entry of its own.
     func propose(_ body: Command.OneOf_Body, act: Act?) async -> Reply? {
-        guard let command = BatchedCommand(body, chain: chain, act: act) else { return nil }
+        guard state.withLock({ $0.isOpen }), let command = BatchedCommand(body, chain: chain, act: act) else {
+            return nil
+        }
         return await withCheckedContinuation { proposer in
             let isFirst = state.withLock { state in
                 guard state.isOpen, state.command == nil else { return false }

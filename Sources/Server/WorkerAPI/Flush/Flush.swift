@@ -40,6 +40,22 @@ struct Flush {
         self.tenant = tenant
     }
 
+    /// Runs the only handler of a flush. Its command needs no batch, and so it needs no task of its own.
+    static func response(ofLone handler: Handler) async -> Response {
+        let place = BatchPlace(chain: 0)
+        place.close()
+        return await BatchPlace.$current.withValue(place) { await response(of: handler, at: place) }
+    }
+
+    private static func response(of handler: Handler, at place: BatchPlace) async -> Response {
+        defer { place.close() }
+        do throws(Problem) {
+            return .success(try await handler())
+        } catch {
+            return .failure(place.isSkipped ? skipped : error)
+        }
+    }
+
     mutating func add(_ operation: FlushOperation, _ handler: @escaping Handler) async {
         if chains[operation.lease]?.uncommitted.contains(where: operation.mustFollowCommit) == true { await commit() }
         var chain = chains.removeValue(forKey: operation.lease) ?? Chain(number: UInt32(chains.count))
@@ -92,14 +108,7 @@ struct Flush {
     private mutating func start(inChain chain: UInt32, _ handler: @escaping Handler) {
         let place = BatchPlace(chain: chain)
         let task = BatchPlace.$current.withValue(place) {
-            Task(executorPreference: executor) { () -> Response in
-                defer { place.close() }
-                do throws(Problem) {
-                    return .success(try await handler())
-                } catch {
-                    return .failure(place.isSkipped ? Self.skipped : error)
-                }
-            }
+            Task(executorPreference: executor) { await Self.response(of: handler, at: place) }
         }
         running.append(Running(place: place, task: task))
     }

@@ -59,22 +59,9 @@ struct FlushRoute: RequestHandler, Sendable {
         if !cluster.state.supportsBatches {
             try await newest().require(version: ClusterState.batchesSince, for: "a flush")
         }
-        var inner = call
-        // One waiting operation would delay all others.
-        inner.head.headerFields[.prefer] = nil
-        var flush = Flush(cluster: cluster, tenant: call.tenant, executor: executor)
-        for operation in operations {
-            inner.body = operation.body
-            await flush.add(operation) { [inner] () throws(Problem) in try await perform(operation, inner) }
-        }
-        if let claim = body["claim"] {
-            inner.body = Array(call.body[claim.range])
-            await flush.addClaim { [inner] () throws(Problem) in
-                try await work.claim(inFlush: inner, expected: operations.count(where: \.mayReadyStep))
-            }
-        }
-        await flush.commit()
-        let answers: [Answer] = flush.responses.map { response in
+        let responses = await run(
+            operations, claim: body["claim"].map { Array(call.body[$0.range]) }, call, on: executor)
+        let answers: [Answer] = responses.map { response in
             switch response {
             case .success(let answer): answer
             case .failure(let problem): problem.answer(instance: call.path, requestID: call.requestID.rawValue)
@@ -88,6 +75,32 @@ struct FlushRoute: RequestHandler, Sendable {
             json.name("claim")
             claim.write(to: &json)
         }
+    }
+
+    private func run(_ operations: [FlushOperation], claim: [UInt8]?, _ call: Call, on executor: LoopExecutor?) async
+        -> [Flush.Response]
+    {
+        var inner = call
+        // One waiting operation would delay all others.
+        inner.head.headerFields[.prefer] = nil
+        // Only in a batch does apply reject an emit whose lease has ended.
+        if claim == nil, operations.count == 1, let lone = operations.first, lone.kind != .emit {
+            inner.body = lone.body
+            return [await Flush.response(ofLone: { [inner] () throws(Problem) in try await perform(lone, inner) })]
+        }
+        var flush = Flush(cluster: cluster, tenant: call.tenant, executor: executor)
+        for operation in operations {
+            inner.body = operation.body
+            await flush.add(operation) { [inner] () throws(Problem) in try await perform(operation, inner) }
+        }
+        if let claim {
+            inner.body = claim
+            await flush.addClaim { [inner] () throws(Problem) in
+                try await work.claim(inFlush: inner, expected: operations.count(where: \.mayReadyStep))
+            }
+        }
+        await flush.commit()
+        return flush.responses
     }
 
     private func operations(in body: JSONNode, _ call: Call) throws(Problem) -> [FlushOperation] {
