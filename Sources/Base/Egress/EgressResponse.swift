@@ -67,6 +67,9 @@ public struct EgressBody: AsyncSequence, Sendable {
     }
 
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(transfer: transfer) }
+
+    /// Has the effect of cancelling the reader's task.
+    public func cancel() { transfer.cancel() }
 }
 
 /// A host with the addresses that the policy has permitted. Made by ``EgressClient/resolve(userTarget:port:within:)``

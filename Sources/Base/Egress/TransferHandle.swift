@@ -39,7 +39,7 @@ final class TransferHandle: Sendable {
     var elapsed: Duration { (channel.endedAt ?? .now) - begun }
 
     /// The reader is answered at once; libcurl's thread closes the socket or resets the stream when it wakes up.
-    private func cancel() {
+    func cancel() {
         channel.finish(.failure(.cancelled))
         mailbox.cancel(id)
     }

@@ -97,6 +97,18 @@ package struct TaskMeter: Sendable {
         }
     }
 
+    private func waitForEndOfLease() async {
+        while !Task.isCancelled, !hasLeaseEnded {
+            _ = await cluster.waitForTask(key, milliseconds: Self.leaseWatchMilliseconds) { !isLeased($0) }
+        }
+    }
+
+    /// Does nothing if its own task is cancelled first.
+    package func cancelAtEndOfLease(_ stream: RoutedStream) async {
+        await waitForEndOfLease()
+        if !Task.isCancelled { stream.cancel() }
+    }
+
     /// Cancels `work` when the lease ends.
     fileprivate func whileLeased<Value: Sendable, Failure: Error>(
         _ work: @escaping @Sendable () async throws(Failure) -> Value
@@ -110,9 +122,7 @@ package struct TaskMeter: Sendable {
                 }
             }
             group.addTask {
-                while !Task.isCancelled, !hasLeaseEnded {
-                    _ = await cluster.waitForTask(key, milliseconds: Self.leaseWatchMilliseconds) { !isLeased($0) }
-                }
+                await waitForEndOfLease()
                 return nil
             }
             var result: Result<Value, Failure>?

@@ -43,10 +43,12 @@ extension GatewayRoutes {
         let replayable = meter?.replayable
         var sent: [UInt8] = []
         let ending: [UInt8]
+        let leaseWatch = meter.map { meter in
+            Task(executorPreference: LoopExecutor.current) { await meter.cancelAtEndOfLease(stream) }
+        }
+        defer { leaseWatch?.cancel() }
         do {
-            while let events = try await meter.whileLeased({ () async throws(ProviderFailure) in
-                try await stream.events()
-            }) {
+            while let events = try await stream.events() {
                 for event in events { response?.append(event) }
                 let text = encoder.encode(events)
                 if replayable != nil, sent.count <= ReplayableCall.responseBytes { sent += text }

@@ -94,6 +94,8 @@ final class OpenStream: Sendable {
         return OpenStream(body, headers, decoder, events)
     }
 
+    func cancel() { body.cancel() }
+
     /// What came since the last time, at least one event; nil at the end.
     func next() async throws(ProviderFailure) -> [ChatEvent]? {
         var (decoder, waiting) = state.withLock { state in

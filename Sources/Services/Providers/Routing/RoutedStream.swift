@@ -43,6 +43,9 @@ public final class RoutedStream: AsyncSequence, Sendable {
     /// Books the call at what has arrived, unless it has ended already. No further events are returned.
     public func close() { settle(.succeeded) }
 
+    /// Has the effect of cancelling the reader's task. Any task may call it.
+    public func cancel() { stream.cancel() }
+
     deinit { close() }
 
     public struct AsyncIterator: AsyncIteratorProtocol {
