@@ -1,5 +1,5 @@
-/// The jobs of a queue that the same workers can run.
-public struct JobClass: Hashable, Comparable, Sendable {
+/// The jobs of a queue that the same workers can run. It is an object, because every key of `JobIndex` has one.
+public final class JobClass: Hashable, Comparable, Sendable {
     /// The tenant and the queue's name.
     let queue: BytesKey
     /// Empty for jobs that were offered before `ClusterState.journalSince`.
@@ -37,7 +37,15 @@ public struct JobClass: Hashable, Comparable, Sendable {
         hasher.combine(version)
     }
 
+    public static func == (left: JobClass, right: JobClass) -> Bool {
+        if left === right { return true }
+        return left.queue == right.queue && Bytes.equal(left.agent, right.agent) && left.kind == right.kind
+            && Bytes.equal(left.version, right.version) && left.isTurn == right.isTurn
+            && left.needsProtocolTwo == right.needsProtocolTwo
+    }
+
     public static func < (left: JobClass, right: JobClass) -> Bool {
+        if left === right { return false }
         if left.queue != right.queue { return left.queue < right.queue }
         if !Bytes.equal(left.agent, right.agent) { return Bytes.precedes(left.agent, right.agent) }
         if left.kind != right.kind { return left.kind.rawValue < right.kind.rawValue }

@@ -10,7 +10,12 @@ struct JobIndex: Sendable {
         var step: UInt32
 
         static func < (left: Place, right: Place) -> Bool {
-            (left.jobClass, left.dueAt, left.task, left.step) < (right.jobClass, right.dueAt, right.task, right.step)
+            left.jobClass == right.jobClass ? left.isDue(before: right) : left.jobClass < right.jobClass
+        }
+
+        func isDue(before other: Place) -> Bool {
+            if dueAt != other.dueAt { return dueAt < other.dueAt }
+            return task == other.task ? step < other.step : task < other.task
         }
     }
 
@@ -20,7 +25,12 @@ struct JobIndex: Sendable {
         var place: Place
 
         static func < (left: Turn, right: Turn) -> Bool {
-            (left.place.jobClass, left.user, left.place) < (right.place.jobClass, right.user, right.place)
+            guard left.place.jobClass == right.place.jobClass else { return left.place.jobClass < right.place.jobClass }
+            return left.isServed(before: right)
+        }
+
+        func isServed(before other: Turn) -> Bool {
+            user == other.user ? place.isDue(before: other.place) : user < other.user
         }
     }
 
@@ -54,7 +64,7 @@ struct JobIndex: Sendable {
     }
 
     private mutating func move(_ job: JobRecord, of key: TaskKey, by sign: Int) {
-        let jobClass = JobClass(job, tenant: key.tenant)
+        let jobClass = shared(JobClass(job, tenant: key.tenant))
         let place = Place(jobClass: jobClass, dueAt: job.dueAt, task: key, step: job.step)
         var count = counts[jobClass.queue] ?? QueueCounts()
         if let lease = job.leaseID {
@@ -83,6 +93,12 @@ struct JobIndex: Sendable {
         }
     }
 
+    /// The object that the waiting jobs of this class have, so that most comparisons are those of two pointers.
+    private func shared(_ jobClass: JobClass) -> JobClass {
+        guard let known = waitingCounts.first(from: jobClass)?.key, known == jobClass else { return jobClass }
+        return known
+    }
+
     /// The classes of a queue that have waiting jobs.
     func classes(in queue: BytesKey) -> [(jobClass: JobClass, waiting: Int)] {
         waitingCounts.from(JobClass(firstOf: queue)).prefix { $0.key.queue == queue }.map { ($0.key, $0.value) }
@@ -102,11 +118,7 @@ struct JobIndex: Sendable {
                 let found = turns.first(from: Turn(user: UserKey(user), place: start))
                 return found?.place.jobClass == jobClass ? found : nil
             }
-            return firsts.min {
-                ($0.user, $0.place.dueAt, $0.place.task, $0.place.step) < (
-                    $1.user, $1.place.dueAt, $1.place.task, $1.place.step
-                )
-            }
+            return firsts.min { $0.isServed(before: $1) }
         }
         for start in [last + "\0", ""] {
             var next = first(from: start)
@@ -123,7 +135,7 @@ struct JobIndex: Sendable {
         let firsts = classes(in: queue).filter { accepts($0.jobClass) }.compactMap { jobClass, _ in
             waiting.first(from: Place(jobClass: jobClass, dueAt: 0, task: TaskKey(beforeTasksOf: ""), step: 0))
         }
-        return firsts.min { ($0.dueAt, $0.task, $0.step) < ($1.dueAt, $1.task, $1.step) }
+        return firsts.min { $0.isDue(before: $1) }
     }
 }
 
