@@ -18,6 +18,10 @@ extension LogFile {
 
     func zero(_ byteCount: Int, at offset: UInt64) throws(StorageError) {
         guard byteCount > 0 else { return }
-        try write([UInt8](repeating: 0, count: byteCount), at: offset)
+        // Linux caches a file in folios as large as its writes, and each later sync walks a whole folio.
+        let pieceBytes = 64 << 10
+        for start in stride(from: 0, to: byteCount, by: pieceBytes) {
+            try write([UInt8](repeating: 0, count: min(pieceBytes, byteCount - start)), at: offset + UInt64(start))
+        }
     }
 }
