@@ -1,16 +1,25 @@
 public enum Hexadecimal {
     /// Two small digits for each byte.
     public static func text(_ bytes: some Sequence<UInt8>) -> String {
-        let digits = Array("0123456789abcdef".utf8)
-        return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+        let bytes = [UInt8](bytes)
+        return String(unsafeUninitializedCapacity: 2 * bytes.count) { text in
+            for (position, byte) in bytes.enumerated() {
+                text[2 * position] = digit(byte >> 4)
+                text[2 * position + 1] = digit(byte & 15)
+            }
+            return 2 * bytes.count
+        }
+    }
+
+    private static func digit(_ value: UInt8) -> UInt8 {
+        value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
     }
 
     /// 16 small digits.
     public static func text(_ value: UInt64) -> String {
         String(unsafeUninitializedCapacity: 16) { text in
             for position in 0..<16 {
-                let digit = UInt8(value >> (60 - 4 * position) & 15)
-                text[position] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
+                text[position] = digit(UInt8(value >> (60 - 4 * position) & 15))
             }
             return 16
         }

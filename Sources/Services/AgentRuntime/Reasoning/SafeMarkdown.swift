@@ -50,10 +50,7 @@ public enum SafeMarkdown {
     /// See `ModelMarkdown`.
     static func sanitised(_ markdown: String, isComplete: Bool = true) -> String {
         let lines = markdown.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-        return ModelMarkdown.harmless(
-            lines.map { line in
-                String(String.UnicodeScalarView(line.unicodeScalars.lazy.filter { !isControl($0) || $0 == "\t" }))
-            }, isComplete: isComplete)
+        return ModelMarkdown.harmless(lines.map { String($0).printable }, isComplete: isComplete)
     }
 
     /// Control characters, and those that turn the direction of writing around.
