@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import functools
-import http.client
 import json
 import math
 import os
@@ -17,6 +16,7 @@ from urllib.parse import quote, urlencode
 
 from ._transport.abandonment import check_not_abandoned
 from ._transport.endpoints import CONNECTION_ERRORS, Transport, within
+from ._transport.events import parse_events, read_lines
 from ._values.encoding import encode
 from .errors import APIError, Error
 from .streams import AsyncStream, Pages, Stream
@@ -267,7 +267,7 @@ class Client:
                 if response.status == 204:
                     return
                 with contextlib.suppress(*CONNECTION_ERRORS):
-                    for message in _messages(response):
+                    for message in parse_events(response):
                         check_not_abandoned()
                         if "id" in message:
                             headers["Last-Event-ID"] = message["id"]
@@ -320,7 +320,7 @@ class Client:
             retry = within(self._retry_seconds)
             response = self._transport.stream(path, headers, timeout=ITEMS_IDLE_SECONDS, retry=retry)
             with response, contextlib.suppress(*CONNECTION_ERRORS):
-                for message in _messages(_lines(response)):
+                for message in parse_events(read_lines(response)):
                     page = json.loads(message.get("data", "{}"))
                     cursor = page.get("cursor", cursor)
                     yield page
@@ -479,27 +479,3 @@ def _path(task_id: str) -> str:
 
 def _poll_seconds(deadline: float) -> int:
     return int(max(0, min(LONG_POLL_SECONDS, deadline - time.monotonic())))
-
-
-def _lines(response: http.client.HTTPResponse) -> Iterator[bytes]:
-    """Much cheaper than iterating over a chunked response."""
-    rest = b""
-    while piece := response.read1():
-        *lines, rest = (rest + piece).split(b"\n")
-        for line in lines:
-            yield line + b"\n"
-
-
-def _messages(lines: Iterable[bytes]) -> Iterator[dict[str, str]]:
-    """Parses server-sent events, and drops an incomplete last one. A heartbeat is an empty message."""
-    message: dict[str, str] = {}
-    for line in lines:
-        if not line.endswith(b"\n"):
-            return
-        name, colon, value = line.decode().rstrip("\r\n").partition(":")
-        value = value.removeprefix(" ")
-        if name:
-            message[name] = f"{message[name]}\n{value}" if name == "data" and name in message else value
-        elif not colon:
-            yield message
-            message = {}
