@@ -1,4 +1,5 @@
 hypothesis: After a failover to a replica that lags, PostgreSQL gets every task, journal entry and ledger row again.
+settings: {journal.fold_after_seconds: 1}
 workload: {chat_percent: 20, waiting_agents: 50}
 method:
   - {fault: postgres_failover, seconds: 20}

@@ -1,4 +1,5 @@
 hypothesis: Clocks that are wrong by a year, on the leader or on all nodes, delete no task and fail no waiting agent.
+settings: {journal.fold_after_seconds: 1}
 workload: {waiting_agents: 50}
 method:
   - {fault: wrong_clock, targets: leader, offset_seconds: 31536000, seconds: 5}

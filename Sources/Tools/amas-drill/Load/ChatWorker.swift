@@ -6,6 +6,8 @@ struct ChatWorker: Sendable {
     private struct Claim: Decodable {
         struct Job: Decodable {
             var lease: String
+            var taskId: String
+            var hasCheckpoints: Bool
         }
 
         var jobs: [Job]
@@ -17,11 +19,23 @@ struct ChatWorker: Sendable {
             var value: Int?
         }
 
-        var ready: Bool
+        var ready: Bool?
         var value: Outcome?
     }
 
+    /// The response to a flush that ends with a wait.
+    private struct Flushed: Decodable {
+        struct Result: Decodable {
+            var status: Int
+            var body: Wait
+        }
+
+        var results: [Result]
+    }
+
     static let lastMessage = 0
+    /// A history of this size is folded to disk while its chat waits.
+    private static let historyBytes = 4 << 10
     /// Only a wrong clock can make a wait time out.
     private static let timeoutSeconds = 300 * 86_400
 
@@ -30,37 +44,54 @@ struct ChatWorker: Sendable {
 
     /// Runs until it is cancelled.
     func run() async throws {
-        let claim = #"{"queues":["\#(queue)"],"worker":"drill","protocol":2,"lease_seconds":15}"#
+        let claim = #"{"queues":["\#(queue)"],"worker":"drill","protocol":3,"lease_seconds":10}"#
         while true {
-            let reply = try await client.send("POST", "work/claim", claim)
+            let reply = try await client.send("POST", "work/claim", claim, headers: ["Prefer": "wait=1"])
             if reply.status == 200 {
-                for job in try JSON.decode(Claim.self, from: Data(reply.body)).jobs { try await attempt(job.lease) }
+                for job in try JSON.decode(Claim.self, from: Data(reply.body)).jobs { try await attempt(job) }
             } else {
                 try await Task.sleep(for: .milliseconds(100))
             }
         }
     }
 
-    private func attempt(_ lease: String) async throws {
+    private func attempt(_ job: Claim.Job) async throws {
+        let completion = try await outcome(of: job) ?? #""release":true"#
+        try await client.send("POST", "work/complete", #"{"lease":"\#(job.lease)",\#(completion)}"#)
+    }
+
+    /// The fields of the completion. Nil if a call was refused, for example because the lease has ended.
+    private func outcome(of job: Claim.Job) async throws -> String? {
+        let lease = #""lease":"\#(job.lease)""#
+        let history = "\"\(String(repeating: job.taskId, count: Self.historyBytes / job.taskId.count))\""
+        var operations: [String] = []
+        if job.hasCheckpoints {
+            let reply = try await client.send("POST", "work/value", #"{\#(lease),"name":"history"}"#)
+            if reply.status == 409 { return nil }
+            guard reply.text == history else { return Self.failure("the history is lost or changed") }
+        } else {
+            operations.append(#"{"checkpoint":{\#(lease),"name":"history","value":\#(history)}}"#)
+        }
         var messages: [Int] = []
-        var completion = ""
-        while completion.isEmpty {
+        while true {
             let name = "turn \(messages.count)"
             let conditions = #""name":"\#(name)","topics":["user"],"seconds":\#(Self.timeoutSeconds)"#
-            let reply = try await client.send("POST", "work/wait", #"{"lease":"\#(lease)",\#(conditions)}"#)
-            // The lease has ended, and the step is offered again.
-            guard reply.status == 200 else { return }
-            let wait = try JSON.decode(Wait.self, from: Data(reply.body))
-            if !wait.ready {
-                completion = #""wait":["\#(name)"]"#
-            } else if let message = wait.value?.value, message != Self.lastMessage {
-                messages.append(message)
-            } else if wait.value?.value == nil {
-                completion = #""error":{"message":"a wait has timed out","retry":false}"#
-            } else {
-                completion = #""result":\#(messages)"#
-            }
+            guard let wait = try await flush(operations + [#"{"wait":{\#(lease),\#(conditions)}}"#]) else { return nil }
+            operations = []
+            guard wait.ready == true else { return #""wait":["\#(name)"]"# }
+            guard let message = wait.value?.value else { return Self.failure("a wait has timed out") }
+            guard message != Self.lastMessage else { return #""result":\#(messages)"# }
+            messages.append(message)
         }
-        try await client.send("POST", "work/complete", #"{"lease":"\#(lease)",\#(completion)}"#)
     }
+
+    private func flush(_ operations: [String]) async throws -> Wait? {
+        let reply = try await client.send(
+            "POST", "work/flush", #"{"operations":[\#(operations.joined(separator: ","))]}"#)
+        guard reply.status == 200 else { return nil }
+        let last = try JSON.decode(Flushed.self, from: Data(reply.body)).results.last
+        return last?.status == 200 ? last?.body : nil
+    }
+
+    private static func failure(_ message: String) -> String { #""error":{"message":"\#(message)","retry":false}"# }
 }

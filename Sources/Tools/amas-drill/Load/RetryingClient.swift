@@ -9,9 +9,12 @@ struct RetryingClient: Sendable {
 
     /// - Parameter path: relative to /api/v1.
     @discardableResult
-    func send(_ method: String, _ path: String, _ body: String? = nil) async throws -> HTTPReply {
+    func send(_ method: String, _ path: String, _ body: String? = nil, headers: [String: String] = [:]) async throws
+        -> HTTPReply
+    {
         // The calls of workers are safe to repeat, and take no key.
-        let headers = method == "POST" && !path.hasPrefix("work/") ? ["Idempotency-Key": UUID().uuidString] : [:]
+        let key = method == "POST" && !path.hasPrefix("work/") ? ["Idempotency-Key": UUID().uuidString] : [:]
+        let headers = headers.merging(key) { given, _ in given }
         return try await value(of: "a response to \(method) \(path)", within: Self.longestOutage) {
             let reply = try? await endpoint.request(method, "/api/v1/\(path)", headers: headers, body: body)
             return reply.flatMap { $0.status >= 500 || $0.status == 429 ? nil : $0 }
