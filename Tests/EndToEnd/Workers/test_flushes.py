@@ -209,6 +209,51 @@ def test_the_package_repeats_alone_what_a_flush_has_not_stored(monkeypatch, run_
     assert (task.data, task.claims) == (["a", "b", "c"], 1)
 
 
+def parent(ctx):
+    return ctx.parameters.get("word") or ctx.join([ctx.spawn(ctx.agent, {"word": "done"})])[0].data
+
+
+async def async_parent(ctx):
+    return ctx.parameters.get("word") or (await ctx.ajoin([await ctx.aspawn(ctx.agent, {"word": "done"})]))[0].data
+
+
+@pytest.mark.parametrize("agent", [parent, async_parent])
+@pytest.mark.parametrize(("code", "releases"), [("overloaded", 1), ("no_quorum", 0)])
+def test_a_parent_gives_up_its_slot_only_for_lack_of_room(monkeypatch, run_in_memory, agent, code, releases):
+    refusals = [amas.APIError(503, {"type": code})]
+    released = []
+
+    def refuse_one_child(path, body, serve):
+        if path == "/work/flush":
+            raise amas.Unavailable("lost")
+        if path == "/work/spawn" and refusals:
+            raise amas.Unavailable("refused") from refusals.pop()
+        released.append(body.get("release", False))
+        return serve()
+
+    intercept(monkeypatch, refuse_one_child)
+    assert run_in_memory(agent).data == "done"
+    assert sum(released) == releases
+
+
+def test_a_worker_encodes_one_large_value_at_a_time(run_in_memory):
+    encoding = threading.Lock()
+    overlaps = []
+
+    class Large(dict):
+        def items(self):
+            overlaps.append(encoding.locked())
+            with encoding:
+                threading.Event().wait(0.05)
+            return super().items()
+
+    async def agent(ctx):
+        await asyncio.gather(*(ctx.astep(name, lambda: Large(text="x" * 20_000)) for name in "abc"))
+
+    run_in_memory(agent)
+    assert len(overlaps) >= 3 and not any(overlaps)
+
+
 def test_a_hung_flush_does_not_hold_up_other_steps(monkeypatch, memory, serve_in_memory):
     hangs, may_respond = threading.Event(), threading.Event()
 

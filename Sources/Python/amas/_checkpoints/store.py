@@ -1,6 +1,7 @@
 """Writes the outcome of a checkpoint to the cluster, and turns a stored one back into a value or an exception."""
 
 import asyncio
+import contextlib
 import copy
 import json
 import secrets
@@ -13,12 +14,12 @@ from .._replay.entry import Entry
 from .._replay.history import ATTACHMENT_PREFIX
 from .._replay.tree import Call, tick
 from .._transport.flushes import Writing, run_blocking
-from .._transport.lease import DOWNLOAD_SECONDS, check_size
+from .._transport.lease import DOWNLOAD_SECONDS, NoRoomForChild, check_size
 from .._values import conversion, exceptions
 from .._values.annotations import return_annotation
-from .._values.encoding import clean, encode
+from .._values.encoding import clean, encode, long_conversion
 from ..errors import Cancelled, Error, NonRetryableError
-from .attempt import Attempt
+from .attempt import RELEASE, Attempt
 
 TOOL_NAME_BYTES: int = 256
 SMALL_VALUE_ITEMS: int = 100
@@ -200,6 +201,8 @@ class Store:
         }
         try:
             value = (yield from self._attempt.stream.posting(call, route, fields | content, subject))["value"]
+        except NoRoomForChild:
+            self._attempt.suspend(RELEASE)
         except NonRetryableError:
             # The cause may be a cancellation that no heartbeat has reported yet. This response reports it.
             yield from self.reserving(call)
@@ -213,10 +216,11 @@ class Store:
 
     def _encode(self, call: Call, value: object) -> tuple[bytes, object]:
         subject = f"checkpoint {call.name!r}"
-        encoded = _plain(value) if call.options.returns is None else None
-        if encoded is not None:
-            check_size(encoded, subject)
-            return encoded, value if type(value) in _UNCHANGED_TYPES else json.loads(encoded)
+        with contextlib.nullcontext() if _is_small(value) else long_conversion():
+            encoded = _plain(value) if call.options.returns is None else None
+            if encoded is not None:
+                check_size(encoded, subject)
+                return encoded, value if type(value) in _UNCHANGED_TYPES else json.loads(encoded)
         try:
             annotation = _annotation(call)
             encoded = encode(conversion.to_typed_json(value, annotation))

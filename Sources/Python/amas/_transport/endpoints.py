@@ -189,8 +189,8 @@ class Endpoint:
         # A server that rejects a large body responds and closes before it has read all of it.
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             if isinstance(body, bytes):
-                # One write: http.client's own request() would send two packets.
-                connection.sendall(head.encode() + body)
+                # One write: http.client's own request() would send two packets. `join` releases the GIL.
+                connection.sendall(b"".join((head.encode(), body)))
             else:
                 with body.open("rb") as file:
                     connection.sendall(head.encode())

@@ -10,7 +10,7 @@ from typing import Any, NoReturn, Protocol
 
 from .._values.encoding import encode
 from ..errors import AccessDenied, APIError, Error, Interrupted, NonRetryableError, Unavailable
-from .endpoints import RETRIED_STATUSES, Transport, log
+from .endpoints import LONGEST_BACKOFF_SECONDS, RETRIED_STATUSES, Transport, log, within
 from .flushes import FLUSHED_CALLS, LARGEST_BODY_BYTES, Flusher, Operation, Writing, run_blocking
 
 # Both are a little longer than the load balancer's, so that it tries another node first.
@@ -18,10 +18,16 @@ CALL_SECONDS: float = 4
 HEARTBEAT_TIMEOUT_SECONDS: float = 1.25
 # For calls whose response the node reads from the file store.
 DOWNLOAD_SECONDS: float = 30
+# How long a parent keeps its slot while the cluster has no room for its child.
+REFUSED_CHILD_SECONDS: float = 5
 VALUE_BYTES: int = 32 << 20
 REJECTED_STATUSES: frozenset[int] = frozenset({400, 404, 410, 413, 422})
 # An operation of a flush with one of these is sent again by itself. 424 means that it was skipped.
 REPEATED_STATUSES: frozenset[int] = RETRIED_STATUSES | {424}
+
+
+class NoRoomForChild(Exception):
+    """The parent must give up its slot, which the steps that would free the room may need."""
 
 
 class Items(Protocol):
@@ -58,7 +64,7 @@ class Lease:
         self.end_reason: str = ""
         self.ended_at: float = 0
         self.on_end: Callable[[], object] = lambda: None
-        # Set at shutdown: the step goes back to its queue instead of starting another checkpoint.
+        # Set at shutdown, and after `NoRoomForChild`: the step goes back to its queue at its next checkpoint.
         self.should_release: bool = False
         # Set once the task is cancelled, while its agent may still run compensating checkpoints.
         self.is_cancelling: bool = bool(job.get("cancelling"))
@@ -112,7 +118,8 @@ class Lease:
         """`post` for a caller that may be unable to block, or that has items."""
         body = checked_json({"lease": self.token, **fields}, subject)
         if encoded:
-            body = b'%b,"%b":%b}' % (body[:-1], encoded[0].encode(), encoded[1])
+            # Unlike formatting, `join` releases the GIL while it copies a large value.
+            body = b"".join((body[:-1], b',"%b":' % encoded[0].encode(), encoded[1], b"}"))
         fits_flush = call in FLUSHED_CALLS and not headers and len(body) <= LARGEST_BODY_BYTES
         # A forked process lacks the flusher's threads.
         if self.flusher and fits_flush and os.getpid() == self.pid:
@@ -136,6 +143,8 @@ class Lease:
         if items:
             items.commit()
         try:
+            if call == "spawn" and self.flusher:
+                return self._spawn(body)
             return self.transport.call("POST", f"/work/{call}", body, headers, timeout=timeout, retry=self._is_held)
         except Error as error:
             self._raise(error, subject)
@@ -157,6 +166,25 @@ class Lease:
             log.debug("the %s call of %s failed: %s", call, self.job["task_id"], error)
             return isinstance(error, APIError)
         return True
+
+    def _spawn(self, body: bytes) -> Any:
+        """A cluster with protocol 3 runs the waiting children before a released parent."""
+        is_early = within(REFUSED_CHILD_SECONDS)
+
+        def retry() -> bool:
+            return self._is_held() and is_early() and not self.should_release
+
+        while True:
+            try:
+                return self.transport.call("POST", "/work/spawn", body, timeout=CALL_SECONDS, retry=retry)
+            except Unavailable as error:
+                if isinstance(error.__cause__, APIError) and error.__cause__.code == "overloaded":
+                    if not self.should_release:
+                        log.warning("releasing the step of %s: no room for its child: %s", self.job["task_id"], error)
+                    self.should_release = True
+                    raise NoRoomForChild from None
+                if self.ended.wait(LONGEST_BACKOFF_SECONDS):
+                    raise
 
     def _is_held(self) -> bool:
         return not self.ended.is_set()
