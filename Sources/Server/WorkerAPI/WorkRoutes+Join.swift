@@ -10,9 +10,12 @@ import Workers
 extension WorkRoutes {
     /// `POST /api/v1/work/join`: a wait for children whose value has their results.
     func join(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["lease", "name", "call", "started", "children"])
+        let body = try JSONNode.object(call.body, fields: ["lease", "name", "call", "started", "children"], limits)
+        guard case .array(let children)? = body["children"]?.value, !children.isEmpty else {
+            throw .invalid("children", "must be an array of at least one child")
+        }
+        var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
-        fields.require("children")
         var command = waitCommand(&fields, isForApproval: false)
         let started = fields.secondsOfLease("started")
         try fields.check()

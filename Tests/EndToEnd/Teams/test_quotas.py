@@ -43,7 +43,9 @@ def test_log_lines_beyond_the_quota_leave_a_gap(cluster, alice, outsider):
     gaps = eventually(settled_gaps, "gaps for all dropped lines")
     assert len(gaps) <= 3 and all("quotas.log_megabytes" in gap["reason"] for gap in gaps)
     used = quota(alice, "log_lines")["used"]
-    assert report(alice)["largest_tasks"] == [{"task_id": task, "value_bytes": 0, "log_bytes": used}]
+    assert report(alice)["largest_tasks"] == [
+        {"task_id": task, "value_bytes": 0, "log_bytes": used, "history_bytes": 0}
+    ]
 
     # Another user's line is stored, and counts once although it is sent twice.
     other = start_task(outsider)[1]
@@ -65,7 +67,9 @@ def test_large_values_and_agents_are_reported(cluster, alice, outsider):
     alice.send("POST", "/work/complete", {"lease": job["lease"], "result": result}).require_success("complete")
     used = quota(alice, "files")["used"]
     assert used >= len(result) and alice.api("GET", "/uploads")["used_bytes"] == used
-    assert report(alice)["largest_tasks"] == [{"task_id": task, "value_bytes": used, "log_bytes": 0}]
+    assert report(alice)["largest_tasks"] == [
+        {"task_id": task, "value_bytes": used, "log_bytes": 0, "history_bytes": 0}
+    ]
     assert report(alice.with_key(team=alice.team))["largest_tasks"] is None
     assert quota(alice, "agents")["used"] == 1
     assert {row["used"] for row in report(outsider)["quotas"]} == {0}

@@ -63,6 +63,8 @@ def test_a_folded_task_is_read_and_woken_after_the_leader_has_died(cluster, queu
     cluster.stop(cluster.leader(), signal.SIGKILL)
     cluster.up()
     check_journal_and_stream(queue, task_id)
+    sizes = {task["task_id"]: task["history_bytes"] for task in cluster.api("GET", "/quotas")["largest_tasks"]}
+    assert sizes[task_id] > 0
     export = queue.send("GET", f"/tasks/{task_id}/export").text
     assert all(value in export for value in VALUES.values())
     assert cluster.api("GET", f"/tasks/{task_id}/progress")["steps"][0]["checkpoints"] >= len(VALUES)

@@ -236,7 +236,8 @@ struct FoldingTests {
     @Test("a user above the disk share still starts children, and compensates")
     mutating func workThatFreesSpace() throws {
         var spec = TaskSpec.simple
-        spec.steps[0].queue = "elsewhere"
+        spec.steps[0].queue = "q"
+        spec.createdBy = "alice"
         try cluster.request(.defining(spec.steps[0].agent, graceSeconds: 60))
         try limit { $0.historyLimitBytes = 10_000 }
         let waiting = try start("a")
@@ -246,10 +247,45 @@ struct FoldingTests {
         try cluster.foldAll()
         #expect(!cluster.state.mayLease(for: "alice"))
         #expect(try cluster.request(.spawning("child", spec, by: running)).rejection == nil)
+        #expect(cluster.state.mayLease(for: "alice"))
+        #expect(try cluster.lease().taskID == "child")
+        #expect(!cluster.state.mayLease(for: "alice"))
         try cluster.cancel("a")
         try cluster.unfoldAll()
         #expect(try cluster.lease().taskID == "a")
         #expect(!cluster.state.mayLease(for: "alice"))
+    }
+
+    @Test("a user who overfills the disk budget does not brake one who holds much less")
+    mutating func overfilledBudget() throws {
+        try limit { $0.historyLimitBytes = 200_000 }
+        for (user, count) in [("bob", 2), ("cem", 30), ("alice", 100)] {
+            let holder = try start(user, user: user)
+            try store(count, of: 3_000, by: holder)
+            try suspend(holder)
+        }
+        try cluster.foldAll()
+        let state = cluster.state
+        #expect(["alice", "bob", "cem"].map(state.isBraked) == [true, false, true])
+        #expect(state.foldedBytesByTask(of: "bob", tenant: "default") == ["bob": Int(state.foldedBytes(of: "bob"))])
+    }
+
+    @Test("behind a backlog that fills a user's share, each level of children has room and runs first")
+    mutating func backlogOfParents() throws {
+        try limit { $0.admissionLimitBytes = 2 << 20 }
+        var spec = TaskSpec.simple
+        spec.createdBy = "alice"
+        spec.steps[0].queue = "q"
+        spec.description_p = String(repeating: "x", count: 15_000)
+        spec.resultLimitBytes = 100
+        for number in 0..<150 { try cluster.submit("root\(number)") { $0 = spec } }
+        var holder = try cluster.lease()
+        for (level, percent) in [("child", 89.0), ("grandchild", 94.0)] {
+            for number in 0..<30 { try cluster.request(.spawning("\(level)\(number)", spec, by: holder)) }
+            #expect(abs(Double(cluster.state.admittedBytes) * 100 / Double(2 << 20) - percent) < 1.5)
+            holder = try cluster.lease()
+            #expect(holder.taskID == "\(level)0")
+        }
     }
 
     @Test("a user above the disk share submits nothing, and runs one step at a time")

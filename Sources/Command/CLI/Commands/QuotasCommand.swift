@@ -21,12 +21,12 @@ struct QuotasCommand: AsyncParsableCommand {
         let tasks: [[String]] = (body["largest_tasks"]?.arrayValue ?? []).map { task in
             [
                 TaskPrinting.plain(task["task_id"]), amount(task["value_bytes"], isSize: true),
-                amount(task["log_bytes"], isSize: true),
+                amount(task["log_bytes"], isSize: true), amount(task["history_bytes"], isSize: true),
             ]
         }
         guard !tasks.isEmpty else { return }
         Terminal.output("")
-        Terminal.output(Terminal.table([["TASK", "LARGE VALUES", "LOG LINES"]] + tasks))
+        Terminal.output(Terminal.table([["TASK", "LARGE VALUES", "LOG LINES", "HISTORY"]] + tasks))
     }
 
     private func amount(_ value: JSONValue?, isSize: Bool) -> String {

@@ -1,6 +1,9 @@
 /// The budget that bounds the state (`design/state.md` 13).
 extension ClusterState {
     private static let documentShares: UInt64 = 256
+    /// For a child, this part of the user's bytes must be free, divided by its depth. A lone user's children thus reach
+    /// 89 % of the budget, and their own children 94 %.
+    private static let childShareDivisor: UInt64 = 8
 
     /// What can neither be evicted nor refused: tasks that are live or not in PostgreSQL, and room for results.
     /// Reservations are a worst case that running tasks rarely reach, so they refuse tasks only up to their part.
@@ -63,9 +66,19 @@ extension ClusterState {
 
     /// While the budget is tight, a user may hold no more than is still free (the dynamic threshold of Choudhury and
     /// Hahne, 1998). So each user leaves room for the next one, however many there are.
-    public func exceedsShare(_ user: String) -> Bool {
-        supportsTeams && isAdmissionTight
-            && !holdsLittle(user) && admittedBytes + load(of: user).bytes > indexes.settings.admissionLimitBytes
+    /// - Parameter depth: the ancestors of a child. It gets more room than they do, or a backlog of them could never end.
+    public func exceedsShare(_ user: String, depth: Int = 0) -> Bool {
+        guard supportsTeams, isAdmissionTight, !holdsLittle(user) else { return false }
+        let divisor = foldsHistories && depth > 0 ? Self.childShareDivisor * UInt64(depth) : 1
+        return admittedBytes + load(of: user).bytes / divisor > indexes.settings.admissionLimitBytes
+    }
+
+    /// Over their share, a user's children and their parents run before the user's other steps, deepest first, because
+    /// starting further parents would only take more room. Nil for a step that keeps its place.
+    func depthFirstDueTime(of record: TaskRecord, for user: String) -> UInt64? {
+        guard foldsHistories, record.hasLineage || record.children > 0, exceedsShare(user) || exceedsHistoryShare(user)
+        else { return nil }
+        return UInt64(clamping: limits.ancestors - record.lineage.ancestors.count) + 1
     }
 
     /// Whether a user who has these documents must not add more. Full documents stop all submissions, and tasks that
@@ -80,8 +93,8 @@ extension ClusterState {
         return false
     }
 
-    /// The history budget refuses no child. Its parent would wait with the user's only lease, so nothing would finish.
-    func admissionRejection(reserving bytes: UInt64, for user: String, isChild: Bool = false) -> Rejection? {
+    /// The history budget refuses no child. Its parent could not finish without it.
+    func admissionRejection(reserving bytes: UInt64, for user: String, depth: Int = 0) -> Rejection? {
         let settings = settings
         // Checkpoints are never refused, so the running tasks of one user can fill the budget for all the others.
         let isGuaranteed = supportsTeams && max(bytes, indexes.finishedBytes) <= resultsPart && holdsLittle(user)
@@ -89,7 +102,7 @@ extension ClusterState {
             admittedBytes + bytes > settings.admissionLimitBytes && !isGuaranteed
             || UInt64(indexes.outbox.count) >= settings.admissionLimitTasks
             || areDocumentsFull
-        let isRefused = isFull || exceedsShare(user) || (!isChild && exceedsHistoryShare(user))
+        let isRefused = isFull || exceedsShare(user, depth: depth) || (depth == 0 && exceedsHistoryShare(user))
         return isRefused ? .overloaded(retryAfterSeconds: limits.overloadRetrySeconds) : nil
     }
 }

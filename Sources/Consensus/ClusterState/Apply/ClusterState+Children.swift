@@ -70,7 +70,7 @@ extension ClusterState {
         if !spec.dependsOn.isEmpty { return .invalid(field: "depends_on") }
         let needed = reservation(for: spec) + entry.bodyBytes + Indexes.taskOverheadBytes
         return spec.rejection(limits, version: machineVersion)
-            ?? admissionRejection(reserving: needed, for: parent.grant.user, isChild: true)
+            ?? admissionRejection(reserving: needed, for: parent.grant.user, depth: spec.lineage.ancestors.count)
     }
 
     /// Adds a task's new cost to its ancestors, and wakes a parent that joins it.

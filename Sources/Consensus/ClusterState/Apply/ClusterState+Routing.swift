@@ -96,6 +96,7 @@ extension ClusterState {
             job.claims = currentStep(step, of: key, record)?.step.claims ?? 0
             job.needsProtocolTwo = needsProtocolTwo(step: step, of: key)
             job.awaitsHistory = record.isFolded
+            job.dueAt = depthFirstDueTime(of: record, for: job.user) ?? job.dueAt
         }
         if supportsWorkerVersions { classify(&job, key, record) }
         return job

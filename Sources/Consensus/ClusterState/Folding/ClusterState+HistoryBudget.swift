@@ -16,7 +16,29 @@ extension ClusterState {
     public func exceedsHistoryShare(_ user: String) -> Bool {
         guard isHistoryBudgetTight else { return false }
         let own = foldedBytes(of: user)
-        return own > historyLimitBytes / 1_000 && foldedBytes + own > historyLimitBytes
+        guard own > historyLimitBytes / 1_000, foldedBytes + own > historyLimitBytes else { return false }
+        return foldedBytes - excessOfUsers(holdingMoreThan: 4 * own) + own > historyLimitBytes
+    }
+
+    /// The brake only slows a user, so some can pass the limit. What they hold beyond 90 % of it does not count against
+    /// the users who hold much less.
+    private func excessOfUsers(holdingMoreThan threshold: UInt64) -> UInt64 {
+        var sum: UInt64 = 0
+        for (_, bytes) in indexes.folds.foldedBytesByUser where bytes > threshold { sum += UInt64(bytes) }
+        return sum - min(sum, historyLimitBytes / 10 * 9)
+    }
+
+    /// The parts of `foldedBytes(of:)` by task ID. It reads all tasks.
+    public func foldedBytesByTask(of user: String, tenant: String) -> [String: Int] {
+        guard foldedBytes(of: user) > 0 else { return [:] }
+        var bytes: [String: Int] = [:]
+        for (key, row) in tables.tasks.rows {
+            let record: TaskRecord = row.record
+            guard record.foldedBytes > 0, !record.isRetained, Bytes.equal(record.grant.user, user), key.tenant == tenant
+            else { continue }
+            bytes[key.id] = Int(clamping: record.foldedBytes)
+        }
+        return bytes
     }
 
     /// Whether the user gets fewer leases, and the responses to their checkpoints are delayed.
@@ -34,7 +56,8 @@ extension ClusterState {
         guard isBrakePossible else { return true }
         // A compensation that waited for the brake could miss its grace period.
         if (indexes.folds.compensationsByUser[UserKey(user)] ?? 0) > 0 { return true }
-        let isRunning = (indexes.userLoads[UserKey(user)]?.reservedBytes ?? 0) > 0
+        // A parent may keep its lease while it waits for its child.
+        let isRunning = (indexes.userLoads[UserKey(user)]?.runningWithoutChildren ?? 0) > 0
         return !outrunsFolding(user) && !(isRunning && exceedsHistoryShare(user))
     }
 

@@ -146,5 +146,6 @@ struct UserLoad: Equatable, Sendable {
     /// The user's part of the admission budget.
     var bytes: UInt64 = 0
     var reservedBytes: UInt64 = 0
+    var runningWithoutChildren = 0
     var slots = 0
 }

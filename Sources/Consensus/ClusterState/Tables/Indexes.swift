@@ -111,6 +111,7 @@ struct Indexes: Sendable {
         var load = userLoads[user] ?? UserLoad()
         Self.add(record.storedBytes + record.reservedBytes + Self.taskOverheadBytes, to: &load.bytes, sign)
         Self.add(record.reservedBytes, to: &load.reservedBytes, sign)
+        if record.reservedBytes > 0, record.children == 0 { load.runningWithoutChildren += sign }
         if record.isOnNode { load.slots += sign }
         if load.bytes == 0 { userLoads.removeValue(forKey: user) } else { userLoads.updateValue(load, forKey: user) }
     }

@@ -1636,6 +1636,7 @@ export interface Schemas {
   };
   "QuotaReport": {
     "largest_tasks": Array<{
+      "history_bytes": number;
       "log_bytes": number;
       "task_id": string;
       "value_bytes": number;

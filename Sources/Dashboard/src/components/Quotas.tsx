@@ -50,7 +50,7 @@ export function Quotas(): ReactElement {
                 label="Tasks that store most"
                 rows={largest_tasks}
                 rowKey={(task) => task.task_id}
-                empty="None of your tasks has large values or log lines."
+                empty="None of your tasks has large values, log lines or a history on disk."
                 columns={[
                   {
                     header: "Task",
@@ -59,6 +59,7 @@ export function Quotas(): ReactElement {
                   },
                   { header: "Large values", cell: (task) => size(task.value_bytes) },
                   { header: "Log lines", cell: (task) => size(task.log_bytes) },
+                  { header: "History", cell: (task) => size(task.history_bytes) },
                 ]}
               />
             )}

@@ -40,6 +40,7 @@ package struct QuotaRoutes: RouteGroup, RequestHandler {
         ])
         let task: JSONValue = Schemas.record([
             "task_id": Schemas.string, "value_bytes": Schemas.integer, "log_bytes": Schemas.integer,
+            "history_bytes": Schemas.integer,
         ])
         let report: JSONValue = Schemas.record([
             "quotas": Schemas.list(of: quota), "largest_tasks": Schemas.nullable(Schemas.list(of: task)),
@@ -90,6 +91,7 @@ package struct QuotaRoutes: RouteGroup, RequestHandler {
                     json.field("task_id", task.taskID)
                     json.field("value_bytes", task.valueBytes)
                     json.field("log_bytes", task.logBytes)
+                    json.field("history_bytes", task.historyBytes)
                 }
             }
         }

@@ -1,4 +1,5 @@
 public import ClusterState
+import JSON
 import Postgres
 
 /// A user whose stored data has quotas.
@@ -30,6 +31,7 @@ public struct TaskStorage: Sendable {
     public let taskID: String
     public let valueBytes: Int
     public let logBytes: Int
+    public let historyBytes: Int
 }
 
 extension JournalStore {
@@ -57,20 +59,31 @@ extension JournalStore {
     public func largestTasks(of account: StorageAccount, limit: Int, in state: ClusterState) async throws(StorageError)
         -> [TaskStorage]
     {
+        let histories: [String: Int] = state.foldedBytesByTask(of: account.user, tenant: account.tenant)
+        let longest = histories.sorted { $0.value > $1.value }.prefix(limit)
+        let members = Dictionary(uniqueKeysWithValues: longest.map { ($0.key, JSONValue.integer(Int64($0.value))) })
         let statement = PostgresStatement(
             """
             SELECT task_id, sum(value_bytes)::bigint AS value_bytes, sum(log_bytes)::bigint AS log_bytes FROM (
-                SELECT task_id, 0 AS value_bytes, bytes AS log_bytes FROM task_log_usage WHERE tenant = $1 AND owner = $2
+                SELECT task_id, 0 AS value_bytes, bytes AS log_bytes, 0::bigint AS history_bytes
+                FROM task_log_usage WHERE tenant = $1 AND owner = $2
                 UNION ALL
-                SELECT name, bytes, 0 FROM files
-                WHERE kind IN ('checkpoint', 'result') AND tenant = $1 AND owner = $2 AND expires_at > 'epoch') parts
-            GROUP BY task_id ORDER BY sum(value_bytes + log_bytes) DESC, task_id LIMIT $3
-            """, [.text(account.tenant.storable), .text(account.user.storable), .int8(Int64(limit))])
+                SELECT name, bytes, 0, 0 FROM files
+                WHERE kind IN ('checkpoint', 'result') AND tenant = $1 AND owner = $2 AND expires_at > 'epoch'
+                UNION ALL
+                SELECT key, 0, 0, value::bigint FROM json_each_text($4::text::json)) parts
+            GROUP BY task_id ORDER BY sum(value_bytes + log_bytes + history_bytes) DESC, task_id LIMIT $3
+            """,
+            [
+                .text(account.tenant.storable), .text(account.user.storable), .int8(Int64(limit)),
+                .text(String(decoding: JSONValue(members: members).written(), as: UTF8.self)),
+            ])
         return try await pool.rows(statement, of: identity(state), operation: "journal_read", timeout: Self.timeout)
             .decoded { row throws(PostgresError) in
-                TaskStorage(
-                    taskID: try row.decode("task_id"), valueBytes: try row.decode("value_bytes"),
-                    logBytes: try row.decode("log_bytes"))
+                let id: String = try row.decode("task_id")
+                return TaskStorage(
+                    taskID: id, valueBytes: try row.decode("value_bytes"),
+                    logBytes: try row.decode("log_bytes"), historyBytes: histories[id] ?? 0)
             }
     }
 
