@@ -1,11 +1,14 @@
 """The agents of the benchmark. usage: waiting_worker.py QUEUE IDLE_SECONDS"""
 
 import asyncio
+import logging
 import sys
 import time
 
 import amas
 
+# A line for each task would bury the results.
+logging.getLogger("amas").setLevel(logging.WARNING)
 queue = sys.argv[1]
 worker = amas.Worker(queue, slots=64, idle_seconds=float(sys.argv[2]))
 
