@@ -121,6 +121,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             guard let last = entries.last else { return true }
             precondition(entries[0].index == covered.position.index.next, "entries are applied in order")
             let start = MonotonicTime.now
+            let cpuStart = threadCPUMicroseconds()
             let completions: [Completion<Machine.Outcome>]
             do throws(StateMachineHalt) {
                 completions = try crashes.apply(entries, to: machine, logger)
@@ -136,7 +137,8 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                 }
             }
             let microseconds = MonotonicTime.now.microseconds - start.microseconds
-            schedule.recordApplied(entries: entries.count, bytes: bytes, microseconds: microseconds)
+            let cpuMicroseconds = threadCPUMicroseconds() - cpuStart
+            schedule.recordApplied(entries: entries.count, bytes: bytes, cpuMicroseconds: cpuMicroseconds)
             covered.position = LogPosition(index: last.index, term: last.term)
             callbacks.applied(last.index, microseconds)
             // Whoever has an outcome finds it among what is applied.

@@ -30,3 +30,10 @@ func wallTimeMicroseconds() -> UInt64 {
     clock_gettime(CLOCK_REALTIME, &moment)
     return UInt64(moment.tv_sec) * 1_000_000 + UInt64(moment.tv_nsec) / 1000
 }
+
+/// The CPU time that the calling thread has used. It stands still while the thread waits or the process is paused.
+func threadCPUMicroseconds() -> UInt64 {
+    var used = timespec()
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used)
+    return UInt64(used.tv_sec) * 1_000_000 + UInt64(used.tv_nsec) / 1000
+}

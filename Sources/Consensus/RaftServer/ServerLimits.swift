@@ -24,7 +24,7 @@ public struct ServerLimits: Sendable {
     /// again. A large state waits until the log has brought a quarter of its size, or writing it would cost more than it saves.
     public var snapshotAfterEntries: UInt64 = 20_000
     public var snapshotAfterBytes = 64 << 20
-    /// The time spent applying counts too, because one entry can have many commands.
+    /// The CPU time spent applying counts too, because one entry can have many commands.
     public var snapshotAfterApplyMilliseconds: UInt64 = 3_000
     /// A tenth of those entries is enough after this long, if writing snapshots stays at about 3 % of the time.
     public var snapshotAfterMilliseconds: UInt64 = 30_000

@@ -4,8 +4,6 @@ struct SnapshotSchedule {
     private static let earlyShare = 10
     /// Early snapshots for few bytes take about 3 % of the time.
     private static let pausePerWritingTime: UInt64 = 33
-    /// A run of entries counts for at most this long per byte. Beyond that, the thread has not been running.
-    private static let greatestMicrosecondsPerByte: UInt64 = 1
 
     private let limits: ServerLimits
     private var entries: UInt64 = 0
@@ -21,10 +19,10 @@ struct SnapshotSchedule {
         lastEnd = now
     }
 
-    mutating func recordApplied(entries count: Int, bytes: Int, microseconds: UInt64) {
+    mutating func recordApplied(entries count: Int, bytes: Int, cpuMicroseconds: UInt64) {
         entries += UInt64(count)
         logBytes += bytes
-        applyMicroseconds += min(microseconds, UInt64(bytes) * Self.greatestMicrosecondsPerByte)
+        applyMicroseconds += cpuMicroseconds
     }
 
     /// A snapshot that was started or installed covers all applied entries.
