@@ -15,7 +15,7 @@ from ._transport.endpoints import log
 from ._transport.flushes import run_blocking
 from ._transport.lease import check_size
 from ._values.conversion import to_plain_json
-from ._values.encoding import clean, encode
+from ._values.encoding import clean, encode_large
 from ._values.exceptions import members_of, message_of, traceback_of
 from .context import Context
 from .errors import Cancelled, Interrupted, NonRetryableError, RetryLater
@@ -146,9 +146,9 @@ def _encode_result(value: object) -> bytes:
         value = list(value)
     try:
         try:
-            encoded = encode(value)
+            encoded = encode_large(value)
         except TypeError:
-            encoded = encode(to_plain_json(value))
+            encoded = encode_large(to_plain_json(value))
     except Exception as error:
         raise NonRetryableError(f"the result cannot be stored as JSON: {message_of(error)}") from None
     check_size(encoded, "the result")

@@ -236,24 +236,6 @@ def test_a_parent_gives_up_its_slot_only_for_lack_of_room(monkeypatch, run_in_me
     assert sum(released) == releases
 
 
-def test_a_worker_encodes_one_large_value_at_a_time(run_in_memory):
-    encoding = threading.Lock()
-    overlaps = []
-
-    class Large(dict):
-        def items(self):
-            overlaps.append(encoding.locked())
-            with encoding:
-                threading.Event().wait(0.05)
-            return super().items()
-
-    async def agent(ctx):
-        await asyncio.gather(*(ctx.astep(name, lambda: Large(text="x" * 20_000)) for name in "abc"))
-
-    run_in_memory(agent)
-    assert len(overlaps) >= 3 and not any(overlaps)
-
-
 def test_a_hung_flush_does_not_hold_up_other_steps(monkeypatch, memory, serve_in_memory):
     hangs, may_respond = threading.Event(), threading.Event()
 

@@ -1,7 +1,6 @@
 """Writes the outcome of a checkpoint to the cluster, and turns a stored one back into a value or an exception."""
 
 import asyncio
-import contextlib
 import copy
 import json
 import secrets
@@ -17,13 +16,11 @@ from .._transport.flushes import Writing, run_blocking
 from .._transport.lease import DOWNLOAD_SECONDS, NoRoomForChild, check_size
 from .._values import conversion, exceptions
 from .._values.annotations import return_annotation
-from .._values.encoding import clean, encode, long_conversion
+from .._values.encoding import clean, decode_large, encode, encode_large, is_small
 from ..errors import Cancelled, Error, NonRetryableError
 from .attempt import RELEASE, Attempt
 
 TOOL_NAME_BYTES: int = 256
-SMALL_VALUE_ITEMS: int = 100
-SMALL_TEXT_LENGTH: int = 16 << 10
 # JSON returns an equal value of the same type, and the agent cannot change it.
 _UNCHANGED_TYPES: tuple[type, ...] = (str, int, bool, type(None))
 
@@ -100,7 +97,7 @@ class Store:
         if isinstance(value, CancelledChild):
             yield from self._writing(call, {"cancel_child": value.task_id}, encode(None))
             return None
-        if not _is_small(value):
+        if not is_small(value):
             # Its conversion must not block the event loop that all async agents share.
             yield None
         encoded, restored = self._encode(call, value)
@@ -184,8 +181,9 @@ class Store:
     def _attach(self, topic: str, value: object) -> str:
         """Returns its name, which is new each time because a failed checkpoint can run again."""
         name = f"{ATTACHMENT_PREFIX}{topic} {secrets.token_hex(8)}"
+        encoded = encode_large(value)
         try:
-            self._attempt.lease.post("checkpoint", {"name": name}, f"checkpoint {name!r}", ("value", encode(value)))
+            self._attempt.lease.post("checkpoint", {"name": name}, f"checkpoint {name!r}", ("value", encoded))
         except (NonRetryableError, Error) as error:
             self._attempt.suspend(error)
         with self._attempt.lease.lock:
@@ -216,15 +214,14 @@ class Store:
 
     def _encode(self, call: Call, value: object) -> tuple[bytes, object]:
         subject = f"checkpoint {call.name!r}"
-        with contextlib.nullcontext() if _is_small(value) else long_conversion():
-            encoded = _plain(value) if call.options.returns is None else None
-            if encoded is not None:
-                check_size(encoded, subject)
-                return encoded, value if type(value) in _UNCHANGED_TYPES else json.loads(encoded)
+        encoded = _plain(value) if call.options.returns is None else None
+        if encoded is not None:
+            check_size(encoded, subject)
+            return encoded, value if type(value) in _UNCHANGED_TYPES else decode_large(encoded)
         try:
             annotation = _annotation(call)
-            encoded = encode(conversion.to_typed_json(value, annotation))
-            restored = conversion.from_typed_json(json.loads(encoded), annotation)
+            encoded = encode_large(conversion.to_typed_json(value, annotation))
+            restored = conversion.from_typed_json(decode_large(encoded), annotation)
         except Exception as error:
             raise NonRetryableError(f"{subject} cannot be stored as JSON: {error}") from None
         check_size(encoded, subject)
@@ -288,7 +285,8 @@ class Store:
         self.note_stored(call, content, value)
 
     def note_stored(self, call: Call, content: dict[str, Any], value: bytes | None) -> None:
-        """Does not block."""
+        """Blocks only for a large value."""
+        stored = {"value": decode_large(value)} if value and call.is_inside_retry else content
         with self._attempt.lease.lock:
             if value:
                 self._attempt.caught.note_value(call)
@@ -297,7 +295,6 @@ class Store:
             if call.name.startswith(ATTACHMENT_PREFIX):
                 self._attempt.history.attachments[call.name] = Entry(call.name, None, 0, content)
             elif call.is_inside_retry and not is_late:
-                stored = {"value": json.loads(value)} if value else content
                 self._attempt.history.checkpoints.add(Entry(call.name, call.identity, 0, stored, call))
 
 
@@ -308,25 +305,9 @@ def _may_react(call: Call, raised: Raised) -> bool:
     return follows(raised, call.branch, call.started) or (may_be_caught and call.started > raised.at)
 
 
-def _is_small(value: object) -> bool:
-    """Whether it is plain JSON with few items."""
-    items = [value]
-    for item in items:
-        if isinstance(item, dict | list | tuple):
-            if len(items) + len(item) > SMALL_VALUE_ITEMS:
-                return False
-            items += item.values() if isinstance(item, dict) else item
-        elif isinstance(item, str):
-            if len(item) > SMALL_TEXT_LENGTH:
-                return False
-        elif not isinstance(item, int | float | None):
-            return False
-    return True
-
-
 def _plain(value: object) -> bytes | None:
     try:
-        return encode(value)
+        return encode_large(value)
     except (TypeError, ValueError, RecursionError):
         return None
 

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
+from .._values.encoding import decode_large
 from ..errors import AccessDenied, APIError, Unavailable
 from .abandonment import check_not_abandoned
 from .batches import LARGEST_BODY_BYTES, MEMBERS, Batcher
@@ -27,6 +28,8 @@ log: logging.Logger = logging.getLogger("amas")
 Value = TypeVar("Value")
 Body = bytes | Path
 CONNECTION_ERRORS: tuple[type[Exception], ...] = (OSError, http.client.HTTPException)
+# Their responses must not wait to be decoded: a new lease gets no heartbeat until then.
+LEASING_PATHS: frozenset[str] = frozenset({"/work/claim", "/work/flush"})
 RETRIED_STATUSES: frozenset[int] = frozenset({408, 429, 502, 503, 504})
 FIRST_BACKOFF_SECONDS: float = 0.05
 LONGEST_BACKOFF_SECONDS: float = 1
@@ -268,7 +271,9 @@ class Transport:
 
         def send(path: str, body: Body, retry: Callable[[], bool]) -> Any:
             content = self.fail_over(lambda endpoint: endpoint.exchange(method, path, lines, body, timeout), retry)
-            return json.loads(content) if content else None
+            if not content:
+                return None
+            return json.loads(content) if path in LEASING_PATHS else decode_large(content)
 
         if path not in MEMBERS or not isinstance(body, bytes) or len(body) > LARGEST_BODY_BYTES:
             return send(path, body, retry)

@@ -6,10 +6,12 @@ and NAME is looked up only among the annotation's classes, their loaded subclass
 
 import base64
 import collections
+import contextlib
 import dataclasses
 import datetime
 import decimal
 import enum
+import functools
 import inspect
 import json
 import pathlib
@@ -19,6 +21,7 @@ from collections.abc import Callable
 from typing import Any
 
 from .annotations import Member, members
+from .encoding import decode_large, is_small, long_conversion
 
 TAG: str = "$type"
 # A dictionary whose keys are not all strings is stored as a list of pairs.
@@ -255,7 +258,9 @@ def _validates_by_name(kind: Any) -> bool:
 
 
 def _dump_model(value: Any) -> Any:
-    stored = json.loads(value.model_dump_json(by_alias=not _validates_by_name(type(value)), round_trip=True))
+    with long_conversion():
+        encoded = value.model_dump_json(by_alias=not _validates_by_name(type(value)), round_trip=True)
+    stored = decode_large(encoded)
     if field := _changed_part(value, _load_model(type(value), stored), type(value).__qualname__):
         raise TypeError(
             f"pydantic would not read {field} back as it is. It may be secret or excluded, "
@@ -286,7 +291,9 @@ def _generic_origin(kind: type) -> object:
 
 def _load_model(kind: Any, stored: object) -> object:
     options = {"by_name": True, "by_alias": False} if _validates_by_name(kind) else {}
-    return kind.model_validate_json(json.dumps(stored), **options)
+    with contextlib.nullcontext() if is_small(stored) else long_conversion():
+        encoded = json.dumps(stored)
+    return decode_large(encoded, functools.partial(kind.model_validate_json, **options))
 
 
 def _load_dataclass(kind: Any, stored: dict[str, object]) -> object:

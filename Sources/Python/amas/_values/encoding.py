@@ -5,8 +5,12 @@ import json
 import os
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import Any
 
+SMALL_VALUE_ITEMS: int = 100
+SMALL_TEXT_LENGTH: int = 16 << 10
+LARGE_JSON_BYTES: int = 2 << 20
 # A conversion that takes longer is followed by a pause of this length, in which a heartbeat can be sent.
 PAUSE_SECONDS: float = 0.05
 # By process, because a forked one would inherit a held lock.
@@ -21,6 +25,38 @@ def encode(value: object) -> bytes:
     if type(value) is int:
         return str(value).encode()
     return _ENCODER.encode(value).encode()
+
+
+def encode_large(value: object) -> bytes:
+    """Encodes a value that may be large. It blocks while another large one is converted."""
+    if is_small(value):
+        return encode(value)
+    with long_conversion():
+        return encode(value)
+
+
+def decode_large(encoded: str | bytes, parse: Callable[[str | bytes], Any] = json.loads) -> Any:
+    """Decodes JSON that may be large. It blocks while another large value is converted."""
+    if len(encoded) < LARGE_JSON_BYTES:
+        return parse(encoded)
+    with long_conversion():
+        return parse(encoded)
+
+
+def is_small(value: object) -> bool:
+    """Whether it is plain JSON with few items."""
+    items = [value]
+    for item in items:
+        if isinstance(item, dict | list | tuple):
+            if len(items) + len(item) > SMALL_VALUE_ITEMS:
+                return False
+            items += item.values() if isinstance(item, dict) else item
+        elif isinstance(item, str):
+            if len(item) > SMALL_TEXT_LENGTH:
+                return False
+        elif not isinstance(item, int | float | None):
+            return False
+    return True
 
 
 @contextlib.contextmanager
