@@ -11,8 +11,9 @@ extension ProcessTests {
     /// A cluster is as old as its oldest node; once none is old there is no way back, and one that tries says so.
     @Test("nodes that do no more than the version before are upgraded in turn: nobody behind the balancer notices")
     func nodesAreUpgradedInTurn() async throws {
-        let old = ["AMAS_CLUSTER_COMPAT_VERSION": "\(Self.newest - 1)"]
-        let new: [String: String] = [:]
+        // No snapshot, so that the old node meets the new version in its log. With a newer snapshot it does not start.
+        let new = ["AMAS_CLUSTER_LOG_ENTRIES": "10000000", "AMAS_CLUSTER_LOG_MEGABYTES": "100000"]
+        let old = new.merging(["AMAS_CLUSTER_COMPAT_VERSION": "\(Self.newest - 1)"]) { $1 }
         try await ClusterProcesses.run(environment: old) { cluster in
             let load = Load(cluster)
             try await load.run(throughBalancer: 3, toEachNode: 0, paceMilliseconds: 60) {
