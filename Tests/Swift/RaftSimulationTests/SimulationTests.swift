@@ -11,7 +11,8 @@ struct SimulationTests {
         Simulation.run(seed: seed, trace: trace)
     }
 
-    @Test("a seed is clean, and plays the same twice", arguments: TestSize.seeds(1...180))
+    /// In seed 624, a worker's commands do not fit in one entry.
+    @Test("a seed is clean, and plays the same twice", arguments: TestSize.seeds(1...180) + [624])
     func smoke(seed: UInt64) {
         let first = play(seed)
         #expect(first.violation == nil)

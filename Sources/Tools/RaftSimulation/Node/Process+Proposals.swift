@@ -1,5 +1,6 @@
 import ClusterState
 import Raft
+import WriteAheadLog
 
 /// This process's own proposals, from the request to the outcome: the client side of a session. Mirrors
 /// `RaftServer.PendingProposals`.
@@ -102,6 +103,13 @@ extension Process {
     /// Proposes a command that is idempotent by nature, once; whoever wants it repeats it.
     func proposeOutsideSession(_ body: Command.OneOf_Body) {
         submit([encode(body, session: nil, sequence: 0, floor: 0)])
+    }
+
+    /// The entries of a simulated log are far smaller than the product's largest command.
+    func fitsInLog(_ body: Command.OneOf_Body) -> Bool {
+        let sessionBytes = 64
+        let bytes = encode(body, session: nil, sequence: 0, floor: 0).count + sessionBytes
+        return bytes <= world.options.node.log.maximumPayloadBytes
     }
 
     private func encode(

@@ -21,7 +21,8 @@ extension Process {
         let batched = commands.enumerated().compactMap { BatchedCommand($1, chain: UInt32($0)) }
         if machine.supportsBatches, batched.count == commands.count, batched.count > 1, proposals.next.isMultiple(of: 2)
         {
-            commands = [.commandsBatched(.with { $0.commands = batched })]
+            let batch = Command.OneOf_Body.commandsBatched(.with { $0.commands = batched })
+            if fitsInLog(batch) { commands = [batch] }
         }
         for command in commands where isAlive { propose(command, for: nil) }
         guard isAlive, raft.standing.role == .leader, let lease = seenLeases.first,
