@@ -3,12 +3,17 @@ import FoundationEssentials
 import Node
 
 struct NewCommand: ParsableCommand {
+    enum Language: String, ExpressibleByArgument, CaseIterable {
+        case python, typescript
+    }
+
     static let configuration = CommandConfiguration(
-        commandName: "new", abstract: "Create a directory with a small Python agent and its test.",
+        commandName: "new", abstract: "Create a directory with a small agent and its test.",
         discussion: "The agent's ID and task type are the directory's name, in lower case and with _ for -.")
     private static let longestID = 64
 
     @Argument(help: "The directory to create, such as greeter.") var name: String
+    @Option(help: "The agent's language.") var language: Language = .python
 
     private var agentID: String {
         (name.split(separator: "/").last ?? "").lowercased().replacing("-", with: "_")
@@ -25,71 +30,17 @@ struct NewCommand: ParsableCommand {
     }
 
     func run() throws {
-        _ = try TaskArtifacts(documents: [
-            TaskArtifacts.Document(name: "agent.py", content: agent),
-            TaskArtifacts.Document(name: "test_agent.py", content: test),
-        ]).write(to: name)
+        let template: any AgentTemplate =
+            switch language {
+            case .python: PythonTemplate(agentID: agentID)
+            case .typescript: TypeScriptTemplate(agentID: agentID)
+            }
+        _ = try TaskArtifacts(documents: template.documents).write(to: name)
         Terminal.output(
             """
-            Created \(name)/agent.py and \(name)/test_agent.py. They need the Python package amas: install its
-            wheel, or Sources/Python of the AMAS repository, with pip.
-
-              cd \(name.shellQuoted)
-              python3 -m unittest   # needs no cluster
-              python3 agent.py      # starts a worker for AMAS_URL, or else for a running amas dev
+            \(template.instructions(directory: name))
 
             Then, in another terminal: amas run \(agentID) --parameter name=Ada
             """)
-    }
-
-    private var agent: String {
-        #"""
-        """A durable agent. `python agent.py` starts its worker."""
-
-        import os
-        import random
-
-        import amas
-
-        # A task stays with the version that has started it. Give each release its own.
-        worker = amas.Worker("\#(agentID)", version=os.environ.get("AMAS_VERSION", "1"))
-
-
-        def choose_greeting() -> str:
-            return random.choice(["Hello", "Hi", "Welcome"])
-
-
-        @worker.agent("\#(agentID)")
-        def greet(ctx: amas.Context) -> str:
-            # After a crash, the agent runs again from its first line, and each finished checkpoint returns its stored value.
-            # So put whatever is random, costly or has an effect into ctx.step.
-            greeting = ctx.step("greeting", choose_greeting)
-            text = f"{greeting}, {ctx.parameters.get('name', 'world')}!"
-            ctx.emit(text)
-            return text
-
-
-        if __name__ == "__main__":
-            worker.run()
-
-        """#
-    }
-
-    private var test: String {
-        #"""
-        import unittest
-
-        from amas.testing import Environment
-
-        from agent import worker
-
-
-        class AgentTest(unittest.TestCase):
-            def test_it_survives_a_crash_after_every_checkpoint(self):
-                with Environment(worker, interrupt=True) as env:
-                    run = env.submit("\#(agentID)", {"name": "Ada"})
-                    self.assertEqual(run.result(), f"{run.checkpoints['greeting']}, Ada!")
-
-        """#
     }
 }
