@@ -4,6 +4,7 @@
 . "$project/cluster/lib/packages.sh"
 . "$project/cluster/lib/python.sh"
 . "$project/cluster/lib/conda.sh"
+. "$project/cluster/lib/node.sh"
 
 # A suite is a directory with pytest files. RealModel runs only with --all or by name. usage: suite_names yes|no
 suite_names() {
@@ -15,7 +16,7 @@ suite_names() {
 }
 
 suite_needs_amas() { [ "$1" != Scripts ]; }
-suite_needs_simulator() { [[ $1 =~ ^(Clocks|Dashboard|Models|Recovery|Workers)$ ]]; }
+suite_needs_simulator() { [[ $1 =~ ^(Clocks|Conformance|Dashboard|Models|Recovery|TypeScript|Workers)$ ]]; }
 
 # The coding agents would call their vendors, so their suite gets loopback only. usage: isolated SUITE COMMAND...
 isolated() {
@@ -32,6 +33,9 @@ prepare_suite() {
   case $1 in
     Agents) require_packages bubblewrap shellcheck ;;
     Compatibility) add_test_packages uvloop ;;
+    Conformance)
+      prepare_typescript
+      install_amas_package ;;
     Dashboard)
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages
@@ -81,11 +85,18 @@ prepare_suite() {
       add_test_packages openai anthropic botocore ;;
     QuickStart)
       require_packages iproute2 jq
+      prepare_typescript
       add_test_packages openai
       install_amas_package ;;
     RealModel) prepare_real_model ;;
     Teams)
       add_test_packages websockets
+      install_amas_package ;;
+    TypeScript)
+      # shellcheck disable=SC2086
+      require_packages chromium-headless-shell $font_packages
+      prepare_typescript
+      add_test_packages playwright
       install_amas_package ;;
     Usage) install_amas_package ;;
     Workers)

@@ -5,13 +5,18 @@
 # A conda environment records its own path, so symbolic links are resolved.
 conda=$(realpath -m "$project/.build/conda")
 
-# Installs one package into its own environment, $conda/NAME. usage: install_conda NAME=VERSION[=BUILD]
+# Installs one package into its own environment, $conda/NAME. Concurrent calls take turns.
+# usage: install_conda NAME=VERSION[=BUILD] [DEPENDENCY=VERSION...]
 install_conda() {
   local prefix="$conda/${1%%=*}"
-  [ "$(cat "$prefix/packages" 2>/dev/null)" != "$1" ] || return 0
-  step "installing $1"
-  rm -rf "$prefix"
-  micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "$1" >&2 ||
-    fail "cannot install $1 from conda-forge"
-  printf '%s' "$1" >"$prefix/packages"
+  mkdir -p "$conda"
+  {
+    flock 7
+    [ "$(cat "$prefix/packages" 2>/dev/null)" != "$*" ] || return 0
+    step "installing $*"
+    rm -rf "$prefix"
+    micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "$@" >&2 ||
+      fail "cannot install $* from conda-forge"
+    printf '%s' "$*" >"$prefix/packages"
+  } 7>>"$prefix.lock"
 }
