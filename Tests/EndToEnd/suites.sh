@@ -4,7 +4,7 @@
 . "$project/cluster/lib/packages.sh"
 . "$project/cluster/lib/python.sh"
 . "$project/cluster/lib/conda.sh"
-. "$project/cluster/lib/node.sh"
+. "$project/cluster/lib/typescript.sh"
 
 # A suite is a directory with pytest files. RealModel runs only with --all or by name. usage: suite_names yes|no
 suite_names() {

@@ -1,79 +1,51 @@
-# Node, the TypeScript compiler and Biome. Needs common.sh.
-# shellcheck shell=bash
-: "${project:?}"
-# shellcheck source=/dev/null
-. "$project/cluster/lib/conda.sh"
-: "${conda:?}"
+# What makes a node's folder; sourced by `prepare` and `start`.
 
-export npm_config_audit=false npm_config_fund=false npm_config_update_notifier=false
-npm_modules="$project/Sources/TypeScript/node_modules"
-typescript_remedy="install micromamba, or run npm install in Sources/TypeScript"
-
-can_compile_typescript() { [ -d "$npm_modules/typescript" ] || command -v micromamba >/dev/null; }
-
-# Puts the paths of Node and of the compiler's script into `node` and `tsc`.
-install_typescript() {
-  can_compile_typescript || fail "the TypeScript compiler is missing; $typescript_remedy"
-  if command -v micromamba >/dev/null; then
-    install_conda typescript=5.9.3 nodejs=26
-    node="$conda/typescript/bin/node" tsc="$conda/typescript/lib/node_modules/typescript/bin/tsc"
+# A new cluster turns these flags on if its binary has them, and every later node does as the first.
+# usage: starts_with_flag NUMBER FLAG
+starts_with_flag() {
+  if [ "$1" != 1 ]; then
+    grep -qs "$2: true" "$data/nodes/node1/amas.yaml"
   else
-    node=$(command -v node) || fail "node is not on PATH"
-    tsc="$npm_modules/typescript/bin/tsc"
+    [[ $("$data/amas" --version) =~ machine\ version\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 12 ]
   fi
 }
 
-# Puts the directory that has Node's type declarations into `type_roots`. conda-forge has none. Debian's package is only
-# unpacked, because the system may have another build of Node.
-install_node_types() {
-  type_roots="$npm_modules/@types"
-  [ ! -d "$type_roots/node" ] || return 0
-  type_roots="$project/.build/node-types"
-  mkdir -p "$type_roots"
-  {
-    flock 7
-    [ -d "$type_roots/node" ] || unpack_node_types
-  } 7<"$type_roots"
-}
-
-unpack_node_types() {
-  local download="$type_roots/.download" version
-  step "installing Node's type declarations"
-  rm -rf "$download"
-  mkdir -p "$download/lists/partial"
-  # With its own package lists, apt needs no root, and the system's may be stale.
-  local apt=(-o "Dir::State::Lists=$download/lists" -o "Dir::Cache=$download" -o APT::Sandbox::User=root)
-  apt-get "${apt[@]}" -qq update >&2 || true
-  version=$(apt-cache "${apt[@]}" madison nodejs | awk '/dfsg/ && !found++ { print $3 }') || true
-  env -C "$download" apt-get "${apt[@]}" -qq download "nodejs=$version" >&2 ||
-    fail "cannot download Debian's nodejs package for its type declarations; run npm install in Sources/TypeScript"
-  dpkg-deb --extract "$download"/nodejs_*.deb "$download"
-  # These declarations are older than TypeScript 5.7, which would otherwise not accept a Buffer as a Uint8Array.
-  echo 'interface Buffer { readonly buffer: ArrayBuffer }' >>"$download/usr/share/nodejs/@types/node/index.d.ts"
-  mv "$download/usr/share/nodejs/@types/node" "$type_roots"
-  rm -rf "$download"
-}
-
-# Puts Biome on PATH, or reports that it is skipped and returns 1.
-use_biome() {
-  ! command -v biome >/dev/null || return 0
-  command -v micromamba >/dev/null || { say "Biome is skipped: neither biome nor micromamba is on PATH"; return 1; }
-  install_conda biome=2.4.10
-  PATH="$PATH:$conda/biome/bin"
-}
-
-# Builds the package, and exports what Tests/Support/harness/typescript.py reads. Without micromamba it is all empty.
-prepare_typescript() {
-  export TEST_NODE="" TEST_OLDEST_NODE="" TEST_ESBUILD="" TEST_TSC="" TEST_TYPE_ROOTS=""
-  command -v micromamba >/dev/null || return 0
-  install_typescript
-  install_node_types
-  install_conda nodejs=20
-  install_conda esbuild=0.28
-  "$project/cluster/typescript" || exit
-  TEST_NODE=$node
-  TEST_OLDEST_NODE="$conda/nodejs/bin/node"
-  TEST_ESBUILD="$conda/esbuild/bin/esbuild"
-  TEST_TSC=$tsc
-  TEST_TYPE_ROOTS=$type_roots
+# Certificate, configuration and data folder of the node with this number. PostgreSQL is named as its owner reaches it.
+# Further lines go into the cluster section, flags to init.
+make_node() {
+  local number=$1 cluster_id=$2 port=$3 postgres=$4 lines=$5 flags=${6-} folder="$data/nodes/node$1" owner="" host
+  host=$(host_of "$number")
+  if [ -f "$data/pg.service.password" ]; then
+    owner=$postgres
+    postgres="postgresql://amas_service:$(cat "$data/pg.service.password")@${owner#*@}"
+  fi
+  mkdir -p "$folder"
+  "$data/amas" certs node --force --directory "$data/certs" --id "$number" --name localhost --name "$host" >/dev/null
+  printf 'name=node%s\nhttp=%s\n' "$number" "http://$host:$((port + number))" >"$folder/node.env"
+  cat >"$folder/amas.yaml" <<YAML
+cluster:
+  id: $cluster_id
+  node: $number
+  data_folder: "$folder/data"
+  listen: "$host:$((port + 20 + number))"
+  certificate: "$data/certs/node-$number.crt"
+  private_key: "$data/certs/node-$number.key"
+  authorities: "$data/certs/ca.crt"
+$lines
+http:
+  listen: "$host:$((port + number))"
+  api_key_file: "$data/api-key"
+  # Twice what HAProxy needs to see that a node is not ready: two checks, 250 ms apart.
+  balancer_milliseconds: 1000
+postgres:
+  url: "$postgres"
+  owner_url: "$owner"
+workspace:
+  roots: ["$project"]
+YAML
+  ! starts_with_flag "$number" send_source || printf 'agents:\n  send_source: true\n' >>"$folder/amas.yaml"
+  ! starts_with_flag "$number" record_prompts || printf 'journal:\n  record_prompts: true\n' >>"$folder/amas.yaml"
+  [ "$number" = 1 ] || grep -s '^providers: \[' "$data/nodes/node1/amas.yaml" >>"$folder/amas.yaml" || true
+  # shellcheck disable=SC2086
+  "$data/amas" init --config "$folder/amas.yaml" $flags >/dev/null
 }
