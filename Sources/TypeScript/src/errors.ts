@@ -1,0 +1,97 @@
+/** The errors of the package. This file also runs in browsers. */
+
+/** An RFC 9457 document. */
+export interface Problem {
+  type?: string;
+  title?: string;
+  detail?: string;
+  errors?: { field: string; message: string }[];
+}
+
+/** A call to the cluster has failed. */
+export class AmasError extends Error {
+  override name = "AmasError";
+}
+
+/** No endpoint has served the call in time. A write may still take effect. */
+export class Unavailable extends AmasError {
+  override name = "Unavailable";
+}
+
+/** An error response. Match on `code`, such as `not_found`. */
+export class APIError extends AmasError {
+  override name = "APIError";
+  readonly status: number;
+  readonly code: string;
+  readonly problem: Problem;
+
+  constructor(status: number, problem: Problem) {
+    const code = problem.type?.split("/").at(-1) ?? "";
+    const fields = problem.errors?.map((entry) => `${entry.field}: ${entry.message}`).join("; ");
+    super(`${status} ${code}: ${fields || problem.detail || problem.title}`);
+    this.status = status;
+    this.code = code;
+    this.problem = problem;
+  }
+}
+
+/** The key is invalid (401) or lacks a permission (403). */
+export class AccessDenied extends APIError {
+  override name = "AccessDenied";
+}
+
+export function apiError(status: number, problem: Problem): APIError {
+  return status === 401 || status === 403 ? new AccessDenied(status, problem) : new APIError(status, problem);
+}
+
+/** Throw it in an agent to fail the step without another attempt. */
+export class NonRetryableError extends Error {
+  override name = "NonRetryableError";
+}
+
+/** Throw it in an agent to set the delay before the next attempt. It counts as a failure. */
+export class RetryLater extends Error {
+  override name = "RetryLater";
+  /** May be the text of a `Retry-After` header. If it is no number, the default backoff applies. */
+  readonly seconds: number | string | null | undefined;
+
+  constructor(message: string, seconds?: number | string | null, options?: ErrorOptions) {
+    super(message, options);
+    this.seconds = seconds;
+  }
+}
+
+/** An approval request was rejected or has timed out. Uncaught, it fails the step. */
+export class Rejected extends NonRetryableError {
+  override name = "Rejected";
+  readonly request: string;
+  readonly rejectedBy: string | null;
+  readonly reason: string;
+  readonly timedOut: boolean;
+
+  constructor(request: string, rejectedBy: string | null, reason: string) {
+    const outcome = rejectedBy === null ? "has timed out" : `was rejected by ${rejectedBy}`;
+    super(`the approval request "${request}" ${outcome}${reason ? `: ${reason}` : ""}`);
+    this.request = request;
+    this.rejectedBy = rejectedBy;
+    this.reason = reason;
+    this.timedOut = rejectedBy === null;
+  }
+}
+
+/** The task was cancelled, and the agent may compensate. Throw it again to end the task as cancelled. */
+export class Cancelled extends Error {
+  override name = "Cancelled";
+
+  constructor() {
+    super("the task was cancelled");
+  }
+}
+
+/** Unwinds an agent whose attempt has ended. Catching it changes nothing, because nothing more is stored. */
+export class Interrupted extends Error {
+  override name = "Interrupted";
+}
+
+/** A replay has left the stored path. It ends the attempt, and is never thrown in an agent. */
+export class Diverged extends NonRetryableError {}

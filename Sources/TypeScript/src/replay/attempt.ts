@@ -1,0 +1,155 @@
+/** One run of an agent under one lease. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { Interrupted } from "../errors.ts";
+import { type Lease, NoRoomForChild } from "../transport/lease.ts";
+import type { ErrorClasses } from "../values/stored-errors.ts";
+import { digest } from "../values/text.ts";
+import { CaughtErrors } from "./caught-errors.ts";
+import { History } from "./history.ts";
+import type { Slots } from "./slots.ts";
+import { StoredPath } from "./stored-path.ts";
+import { Stream } from "./stream.ts";
+import { type Call, Level } from "./tree.ts";
+
+const SETTLE_MILLISECONDS = 5;
+const REVIEW_MILLISECONDS = 100;
+/** How long work outside of checkpoints keeps a waiting agent in memory. */
+const OTHER_WORK_SECONDS = 600;
+const MOST_IDLE_ATTEMPTS = 256;
+/** An agent whose replay is long stays in memory for a multiple of `idleSeconds`. */
+const CALLS_PER_IDLE_PERIOD = 100;
+const MOST_IDLE_PERIODS = 60;
+/** After this many refused calls, further ones never return, so that a loop with a `catch` ends. */
+const MOST_INTERRUPTIONS = 10_000;
+
+/** What the attempts of a worker share. */
+export interface Host {
+  readonly version: string | undefined;
+  readonly errors: ErrorClasses;
+  readonly slots: Slots;
+  idleSeconds: number;
+  settleSeconds: number;
+}
+
+export type Ending =
+  | { kind: "result"; value: unknown }
+  | { kind: "failure"; error: unknown }
+  | { kind: "suspension"; waits: string[] }
+  | { kind: "release" }
+  | { kind: "end of dry replay" };
+
+export class Attempt {
+  readonly lease: Lease;
+  readonly host: Host;
+  readonly history: History;
+  readonly stream: Stream;
+  readonly caught = new CaughtErrors();
+  /** The digest of the worker's version. */
+  readonly version: string | undefined;
+  /** The unfinished calls of all levels. */
+  readonly calls = new Set<Call>();
+  readonly ended: Promise<Ending>;
+  top?: Level;
+  ending?: Ending;
+  callCount = 0;
+  /** The running requests that are no calls, such as those for a model. */
+  requests = 0;
+  #resolveEnded: (ending: Ending) => void = () => {};
+  #review?: NodeJS.Timeout;
+  #interruptions = 0;
+
+  constructor(lease: Lease, host: Host) {
+    this.lease = lease;
+    this.host = host;
+    this.history = new History(lease);
+    this.stream = new Stream(lease, (error) => this.fail(error));
+    this.version = host.version && digest(host.version);
+    this.ended = new Promise((resolve) => {
+      this.#resolveEnded = resolve;
+    });
+    lease.signal.addEventListener("abort", () => this.fail(lease.signal.reason));
+  }
+
+  openLevel(call?: Call): Level {
+    return new Level(call, new StoredPath(this.history.callsOf(call ? `${call.name}/` : "")), {
+      version: this.version,
+      isOpen: () => !this.ending,
+      isBusy: () => this.requests > 0,
+      fail: (error) => this.fail(error),
+    });
+  }
+
+  /** The first ending counts. No call starts after it. */
+  end(ending: Ending): void {
+    this.ending ??= ending;
+    this.#resolveEnded(this.ending);
+    clearTimeout(this.#review);
+  }
+
+  /** The agent does not get the error. If it caught that, it would take a branch that its replay does not take. */
+  fail(error: unknown): void {
+    this.end(error instanceof NoRoomForChild ? { kind: "release" } : { kind: "failure", error });
+  }
+
+  /** Runs a request whose failure ends the attempt. */
+  async request<Value>(action: () => Promise<Value>): Promise<Value> {
+    this.requests++;
+    try {
+      return await action();
+    } catch (error) {
+      this.fail(error);
+      throw error;
+    } finally {
+      this.requests--;
+    }
+  }
+
+  hasCall(matches: (call: Call) => boolean): boolean {
+    for (const call of this.calls) if (matches(call)) return true;
+    return false;
+  }
+
+  /** Waits for running work, for up to `settleSeconds`. */
+  async settle(isRunning: () => boolean): Promise<void> {
+    const start = this.lease.elapsed;
+    while (isRunning() && !this.lease.signal.aborted && this.lease.elapsed < start + this.host.settleSeconds) {
+      await sleep(SETTLE_MILLISECONDS);
+    }
+  }
+
+  /**
+   * Throws in the agent, so that it frees what it shares with other tasks, such as a semaphore. A checkpoint's function
+   * is not unwound, because its `catch` may have effects.
+   */
+  interrupt(level: Level, reject: (error: Interrupted) => void): void {
+    if (level.call || this.ending?.kind === "suspension" || ++this.#interruptions > MOST_INTERRUPTIONS) return;
+    setImmediate(reject, this.lease.signal.reason ?? new Interrupted("the attempt has ended"));
+  }
+
+  /** Frees the slot of an agent that only waits, and later suspends it. Called whenever a call parks or finishes. */
+  watchForIdleness(since = this.lease.elapsed, milliseconds = 0): void {
+    clearTimeout(this.#review);
+    if (this.ending || this.calls.size === 0) return;
+    this.#review = setTimeout(() => this.#suspendIfIdle(since), milliseconds);
+  }
+
+  #suspendIfIdle(since: number): void {
+    if (!this.hasCall(({ state }) => state === "parked")) return;
+    if (this.requests > 0 || this.hasCall((call) => call.state === "held" || call.isRunning)) {
+      this.watchForIdleness(this.lease.elapsed, REVIEW_MILLISECONDS);
+      return;
+    }
+    const { slots, idleSeconds } = this.host;
+    slots.markIdle(this);
+    const periods = Math.min(Math.max(this.callCount / CALLS_PER_IDLE_PERIOD, 1), MOST_IDLE_PERIODS);
+    const seconds = slots.idleCount > MOST_IDLE_ATTEMPTS ? 0 : periods * idleSeconds;
+    if (this.lease.elapsed < since + (this.top?.root.isBlocked ? seconds : OTHER_WORK_SECONDS)) {
+      this.watchForIdleness(since, REVIEW_MILLISECONDS);
+      return;
+    }
+    slots.remove(this);
+    const parked = [...this.calls].filter(({ state }) => state === "parked");
+    this.end({ kind: "suspension", waits: parked.map(({ name }) => name) });
+  }
+}

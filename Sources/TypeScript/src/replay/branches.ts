@@ -1,0 +1,81 @@
+/** `ctx.branch` and `ctx.patched`. */
+
+import type { Attempt } from "./attempt.ts";
+import { guarded, isCancellation, moveOn, store } from "./calls.ts";
+import { Cause, currentCause, originOfCall } from "./causes.ts";
+import { type Key, labelOf } from "./names.ts";
+import { Branch, type Outcome } from "./tree.ts";
+
+export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
+
+/** Runs the code of a branch or a level, and then gives up its waits for a message. */
+export async function runBody(attempt: Attempt, branch: Branch, body: Body): Promise<Outcome> {
+  let outcome: Outcome;
+  try {
+    outcome = { value: await body(branch) };
+  } catch (error) {
+    outcome = { error };
+  }
+  if (branch.receivers.size === 0) return outcome;
+  const { id, latest } = branch.level;
+  const run = new Cause(id, (currentCause(id) ?? latest).position, "");
+  try {
+    // After a failure a wait stays pending, so that the next attempt keeps its deadline.
+    moveOn(branch, { awaited: undefined, run }, "value" in outcome);
+  } catch (error) {
+    attempt.fail(error);
+  }
+  return outcome;
+}
+
+export function runBranch<Value>(attempt: Attempt, parent: Branch, name: Key, body: Body<Value>): Promise<Value> {
+  return guarded(attempt, parent, () => {
+    const { level, message } = parent;
+    const origin = originOfCall(level.latest);
+    moveOn(parent, origin);
+    const use = parent.branchNames.next(labelOf(name), undefined, origin);
+    const branch = new Branch(level, parent, `${use.name}:`);
+    parent.branches.add(branch);
+    return runBody(attempt, branch, body).then((outcome) => {
+      const cause = currentCause(level.id);
+      use.freeAt = cause?.position ?? 0;
+      parent.branches.delete(branch);
+      parent.isCompensating ||= "error" in outcome && (branch.isCompensating || isCancellation(outcome));
+      if (branch.message !== message) parent.message = branch.message;
+      if (!parent.isWorking && cause === branch.lastOutcome) parent.lastOutcome = cause;
+      if ("error" in outcome) throw outcome.error;
+      return outcome.value as Value;
+    });
+  });
+}
+
+/** The record of a patch has the number of the branch's first call that returned true. */
+export function isPatched(attempt: Attempt, branch: Branch, patch: string): boolean {
+  const name = `${branch.prefix}(patch) ${labelOf(patch)}`;
+  const count = (branch.patchCounts.get(name) ?? 0) + 1;
+  branch.patchCounts.set(name, count);
+  const first = attempt.history.get(name)?.value ?? branch.newPatches.get(name);
+  if (first !== undefined) return count >= first;
+  if (isOnOlderPath(attempt, branch)) return false;
+  const content = { value: count, notes: { isRecord: true } };
+  branch.newPatches.set(name, count);
+  branch.level.deferred.push(() => {
+    attempt.history.add({ name, ...content });
+    return store(attempt, name, content);
+  });
+  return true;
+}
+
+/** Whether the branch may still reach a call that other code has stored. */
+function isOnOlderPath(attempt: Attempt, branch: Branch): boolean {
+  const { ahead } = branch.level.order.path;
+  if (ahead.size === 0) return false;
+  const others = branch.lineage
+    .flatMap((outer) => [...outer.branches])
+    .filter((open) => !branch.lineage.includes(open));
+  for (const { name, notes } of ahead) {
+    const isOlder = attempt.version === undefined || notes.version !== attempt.version;
+    if (isOlder && !others.some((other) => name.startsWith(other.prefix))) return true;
+  }
+  return false;
+}

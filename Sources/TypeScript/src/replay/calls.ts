@@ -1,0 +1,218 @@
+/** What all checkpoints and waits have in common: a call gets a name, and is then replayed or run. */
+
+import { Cancelled, NonRetryableError } from "../errors.ts";
+import { type Json, parse, stringify } from "../values/json.ts";
+import { causesOf } from "../values/stored-errors.ts";
+import { digest } from "../values/text.ts";
+import type { Attempt } from "./attempt.ts";
+import type { Thrown } from "./caught-errors.ts";
+import { Cause, INTERNAL, type Origin, originOfCall, withCause } from "./causes.ts";
+import { type Entry, encodeNotes } from "./history.ts";
+import type { Key } from "./names.ts";
+import type { Delivery } from "./order.ts";
+import { type Branch, Call, type Outcome, tick } from "./tree.ts";
+
+/** As many as fit into the `call` of a checkpoint. */
+const MOST_CAUSES = 24;
+const INNER_ERRORS_BYTES = 3 << 10;
+
+export type Content = Pick<Entry, "value" | "error" | "notes">;
+
+/** A kind of call. */
+export interface Operation {
+  label: string;
+  key?: Key;
+  /** Whether the next call of this name may begin before this one has finished. */
+  mayOverlap?: boolean;
+  /** Called synchronously, unless the call is replayed. */
+  prepare?(call: Call): void;
+  /** Stores the outcome of a call that has none, and delivers it. */
+  run(call: Call): Promise<unknown>;
+  /** Turns a stored value into what the agent gets. */
+  outcomeOf(content: Content, call: Call): Outcome;
+}
+
+/** Makes a call for the agent. An error of `describe` or of the name is a mistake in its code, and fails the step. */
+export function perform<Value>(attempt: Attempt, branch: Branch, describe: () => Operation): Promise<Value> {
+  return guarded(attempt, branch, () => {
+    const operation = describe();
+    const call = begin(attempt, branch, operation);
+    withCause(INTERNAL, () => replayOrRun(attempt, call, operation).catch((error) => attempt.fail(error)));
+    return call.promise as Promise<Value>;
+  });
+}
+
+export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => Promise<Value>): Promise<Value> {
+  let promise: Promise<Value> | undefined;
+  try {
+    // In a running checkpoint the call is still recorded, which shows that the function will not finish.
+    if (!attempt.ending || branch.level.call) promise = action();
+  } catch (error) {
+    attempt.fail(error);
+  }
+  promise ??= new Promise((_, reject) => attempt.interrupt(branch.level, reject));
+  // The agent may await it only after another call.
+  promise.catch(() => {});
+  return promise;
+}
+
+/** Gives up the branch's earlier waits for a message, which may have lost a race. */
+export function moveOn(branch: Branch, origin: Origin, isStored = true): void {
+  branch.lastOutcome = undefined;
+  for (const wait of branch.receivers) {
+    if (wait.origin.run === origin.run) continue;
+    branch.receivers.delete(wait);
+    if (origin.run.position > wait.position && origin.run.position < (wait.receivedAt ?? 0)) throw lostMessage(wait);
+    if (wait.state === "finished") continue;
+    const problem = `the wait "${wait.name}" was given up, because its branch has gone on without it`;
+    wait.abandon?.(new NonRetryableError(`${problem}. Run it in its own ctx.branch, or use ctx.select.`), isStored);
+  }
+}
+
+export function lostMessage(wait: Call): NonRetryableError {
+  return new NonRetryableError(
+    `the wait "${wait.name}" has taken a message after losing a race. Use ctx.select or a timeout, ` +
+      "and resume the task from this wait to deliver the message again.",
+  );
+}
+
+function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
+  const { history } = attempt;
+  const origin = originOfCall(branch.level.latest);
+  moveOn(branch, origin);
+  // The name, and so the idempotency key, stays with the call that follows the same message.
+  const use = branch.callNames.next(operation.label, operation.key, origin, (name) => {
+    const entry = history.get(name);
+    return Boolean(entry?.follows_dropped_message) && entry?.notes.message !== branch.message;
+  });
+  const seconds = Math.round((performance.now() - origin.run.time) / 1_000) || undefined;
+  const call = new Call(branch, use, origin, { version: attempt.version, seconds, message: branch.message });
+  if (operation.mayOverlap) use.freeAt = call.position + 1;
+  // If this attempt does not give the wait up again, it needs a free name.
+  while (history.get(call.name)?.notes.isAbandoned) call.name += "~";
+  call.entry = history.get(call.name);
+  branch.calls.add(call);
+  attempt.calls.add(call);
+  attempt.callCount++;
+  return call;
+}
+
+async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): Promise<void> {
+  const { branch, entry, origin } = call;
+  const { level } = branch;
+  const errors = attempt.caught.before(branch, call.beganAt, origin.run.name);
+  attempt.stream.release([level.part]);
+  if (entry && !entry.pending) {
+    attempt.caught.markHandled(errors);
+    level.order.reach(entry, () => replay(attempt, call, operation, entry));
+    return;
+  }
+  if (entry) level.order.reach(entry);
+  const causes = new Set([origin.run.name, ...errors.map(({ delivery }) => delivery?.cause ?? "")]);
+  call.notes.after = [...causes].slice(0, MOST_CAUSES).map((name) => name && digest(name));
+  operation.prepare?.(call);
+  // An error may be about to end the attempt, while a semaphore has already let this call begin.
+  if (errors.length > 0) await new Promise(setImmediate);
+  if (await admit(attempt, call)) {
+    attempt.caught.markHandled(errors);
+    await operation.run(call).finally(() => {
+      if (call.state === "active") call.state = "held";
+    });
+  }
+  if (!level.isOpen) finish(attempt, call);
+}
+
+/** Waits until the call may act. Returns false if it never may. */
+async function admit(attempt: Attempt, call: Call): Promise<boolean> {
+  const { level } = call.branch;
+  if (!(await level.order.afterReplay(`"${call.name}"`, !call.entry && !call.name.endsWith("~")))) return false;
+  if (attempt.lease.job.dry_replay) attempt.end({ kind: "end of dry replay" });
+  if (attempt.ending) return false;
+  await attempt.host.slots.acquire(attempt);
+  if (level.deferred.length > 0) {
+    level.deferredStored = Promise.all([level.deferredStored, ...level.deferred.splice(0).map((write) => write())]);
+  }
+  await level.deferredStored;
+  if (attempt.ending || call.state === "finished") return false;
+  call.state = "active";
+  call.started = attempt.lease.elapsed;
+  return true;
+}
+
+async function replay(attempt: Attempt, call: Call, operation: Operation, entry: Entry): Promise<Delivery> {
+  const { level } = call.branch;
+  const value = entry.error ? undefined : await attempt.history.read(entry.name);
+  const items: unknown[] = entry.notes.items ? await attempt.history.read(entry.notes.items) : [];
+  for (const item of items) attempt.stream.add(level.part, stringify(item));
+  // Later calls must not depend on an entry that a replay need not reach.
+  const cause = level.order.path.required.has(entry) ? call.name : call.origin.run.name;
+  return deliveryOf(attempt, call, operation, { ...entry, value }, cause);
+}
+
+/** The fields that identify a call in the protocol. */
+export function fieldsOf(call: Call): object {
+  return { name: call.name, call: encodeNotes(call.notes), started: call.started };
+}
+
+/** Stores a value or an error. */
+export async function store(attempt: Attempt, name: string, content: Content, fields: object = {}): Promise<void> {
+  const { notes, ...outcome } = content;
+  const request = { ...fields, ...outcome, name, call: encodeNotes(notes), ended: attempt.lease.elapsed };
+  const response = await attempt.lease.write("checkpoint", request, `the checkpoint "${name}"`);
+  if (!response.stored) throw new Error(`the checkpoint "${name}" already has other content; the step must replay it`);
+}
+
+/** Keeps what a call has stored for the next try of an enclosing checkpoint, and returns its delivery. */
+export function stored(attempt: Attempt, call: Call, operation: Operation, content: Content): Delivery {
+  if (call.branch.level.isRetried) attempt.history.add({ name: call.name, ...content });
+  return deliveryOf(attempt, call, operation, content, call.name);
+}
+
+/** `inner` are the checkpoints whose errors are forgotten together with this one. */
+export function describeError(attempt: Attempt, error: unknown, inner: string[] = []): Json {
+  const names = [...inner];
+  while (Buffer.byteLength(stringify(names)) > INNER_ERRORS_BYTES) names.length = Math.floor(names.length / 2);
+  return { ...parse(attempt.lease.redact(stringify(attempt.host.errors.describe(error)))), inner: names };
+}
+
+export function isCancellation(outcome: Outcome): boolean {
+  return "error" in outcome && causesOf(outcome.error).some((cause) => cause instanceof Cancelled);
+}
+
+export function deliveryOf(
+  attempt: Attempt,
+  call: Call,
+  operation: Operation,
+  content: Content,
+  cause: string,
+): Delivery {
+  const { branch } = call;
+  const { level } = branch;
+  const error = content.error && attempt.host.errors.restore(content.error);
+  let thrown: Thrown | undefined;
+  if (content.error && !isCancellation({ error })) {
+    thrown = { call, error, names: [call.name, ...content.error.inner] };
+    attempt.caught.add(thrown);
+  }
+  return () => {
+    // A running checkpoint may still finish after the end of the attempt.
+    if (level.call ? attempt.lease.signal.aborted : attempt.ending) return;
+    finish(attempt, call);
+    if (!level.isOpen) return;
+    const outcome = content.error ? { error } : operation.outcomeOf(content, call);
+    level.latest = new Cause(level.id, level.latest.position + 1, cause);
+    call.use.freeAt ??= level.latest.position;
+    branch.message = content.notes.lastMessage ?? branch.message;
+    branch.isCompensating ||= isCancellation(outcome);
+    if (!branch.isWorking) branch.lastOutcome = level.latest;
+    if (thrown) thrown.delivery = { at: tick(), cause };
+    withCause(level.latest, () => call.settle(outcome));
+  };
+}
+
+export function finish(attempt: Attempt, call: Call): void {
+  call.state = "finished";
+  call.branch.calls.delete(call);
+  attempt.calls.delete(call);
+  attempt.watchForIdleness();
+}

@@ -1,0 +1,98 @@
+/** What earlier attempts have stored. */
+
+import { Diverged } from "../errors.ts";
+import type { Lease } from "../transport/lease.ts";
+import type { Checkpoint } from "../transport/protocol.ts";
+import type { Json } from "../values/json.ts";
+
+const FORMAT = "typescript 1 ";
+
+/** The `call` of a checkpoint. This is a stored format. */
+export interface Notes {
+  /** The digest of the worker's version. */
+  version?: string;
+  /** The digests of the names of the outcome that the call had awaited, and of the errors that it went on from. */
+  after?: string[];
+  /** The whole seconds between that outcome and the call. */
+  seconds?: number;
+  /** The digests of its branch's last message: when the call began, and when its function ended. */
+  message?: string;
+  lastMessage?: string;
+  /** The name of the record with the items that a nested checkpoint has emitted. */
+  items?: string;
+  /** The function has returned `undefined`. */
+  isVoid?: boolean;
+  /** The function has failed without reading its idempotency key. */
+  hadNoEffect?: boolean;
+  /** A wait that the agent has given up. */
+  isAbandoned?: boolean;
+  /** Data that belongs to no call. */
+  isRecord?: boolean;
+}
+
+export interface Entry extends Checkpoint {
+  notes: Notes;
+}
+
+export function encodeNotes(notes: Notes): string {
+  return FORMAT + JSON.stringify(notes);
+}
+
+export class History {
+  size = 0;
+  /** The entries of each level, by its prefix. */
+  readonly #levels = new Map<string, Map<string, Entry>>();
+  readonly #lease: Lease;
+  #lastSequence = 0;
+
+  constructor(lease: Lease) {
+    this.#lease = lease;
+  }
+
+  async load(): Promise<void> {
+    let cursor: string | undefined;
+    do {
+      const page = await this.#lease.read("checkpoints", { cursor });
+      if (page.open_approval || Object.keys({ ...page.approvals, ...page.rejections }).length > 0) throw foreign();
+      for (const checkpoint of page.checkpoints as Checkpoint[]) {
+        if (!checkpoint.call?.startsWith(FORMAT)) throw foreign();
+        this.add({ ...checkpoint, notes: JSON.parse(checkpoint.call.slice(FORMAT.length)) });
+      }
+      cursor = page.next_cursor;
+    } while (cursor);
+  }
+
+  /** Without a sequence number, the entry follows all others. */
+  add(content: Omit<Entry, "sequence">): void {
+    const entry = { sequence: this.#lastSequence + 1, ...content };
+    const prefix = levelOf(entry.name);
+    this.#levels.set(prefix, (this.#levels.get(prefix) ?? new Map()).set(entry.name, entry));
+    this.#lastSequence = Math.max(this.#lastSequence, entry.sequence);
+    this.size++;
+  }
+
+  get(name: string): Entry | undefined {
+    return this.#levels.get(levelOf(name))?.get(name);
+  }
+
+  /** The calls of one level, in the order in which they were stored. */
+  callsOf(prefix: string): Entry[] {
+    return [...(this.#levels.get(prefix)?.values() ?? [])]
+      .filter(({ notes }) => !notes.isRecord && !notes.isAbandoned)
+      .sort((first, second) => first.sequence - second.sequence);
+  }
+
+  /** Downloads a large value. */
+  async read(name: string): Promise<Json> {
+    const entry = this.get(name);
+    return entry && "value" in entry ? entry.value : this.#lease.read("value", { name });
+  }
+}
+
+function levelOf(name: string): string {
+  return name.slice(0, name.lastIndexOf("/") + 1);
+}
+
+function foreign(): Diverged {
+  return new Diverged("a worker of another language has started this step; resume the task on that worker's version");
+}

@@ -1,0 +1,80 @@
+/** Gives each call of a branch its name: `page`, `page#2` or `page[KEY]`. This is a stored format. */
+
+import { inspect } from "node:util";
+import { NonRetryableError } from "../errors.ts";
+import { clean, digest } from "../values/text.ts";
+import type { Cause, Origin } from "./causes.ts";
+
+export type Key = string | number | bigint;
+
+const NAME_BYTES = 250;
+const LABEL_BYTES = 64;
+const DIGEST_LENGTH = 16;
+
+/** The latest use of a name. */
+export interface Use {
+  name: string;
+  count: number;
+  run: Cause;
+  /** The position of the outcome that the next use must have awaited. Undefined while none may begin. */
+  freeAt?: number;
+}
+
+/** A user's text as a part of a name. Separators are escaped, so that two calls never get one name. */
+export function labelOf(text: Key, separators = /^\(|[%/:#[~]/g): string {
+  if (!(typeof text === "string" || typeof text === "bigint" || Number.isFinite(text)) || text === "") {
+    throw new NonRetryableError(`a name, key or topic must be a non-empty string or a number, not ${inspect(text)}`);
+  }
+  const escaped = String(text).replace(separators, (found) => `%${found.charCodeAt(0).toString(16).toUpperCase()}`);
+  if (escaped === clean(escaped, LABEL_BYTES)) return escaped;
+  return `${clean(escaped, LABEL_BYTES - DIGEST_LENGTH)} ${digest(JSON.stringify(escaped))}`;
+}
+
+export function keyed(label: string, key: Key | undefined): string {
+  return key === undefined ? label : `${label}[${labelOf(key, /[%/\]]/g)}]`;
+}
+
+/** The name without its branches, key and count. */
+export function stemOf(name: string): string {
+  return name.replace(/\[[^\]]*]|#\d+/g, "").replace(/^.*[:/]/s, "");
+}
+
+export class Names {
+  readonly #uses = new Map<string, Use>();
+  readonly #prefix: string;
+  readonly #remedy: string;
+
+  constructor(prefix: string, remedy: string) {
+    this.#prefix = prefix;
+    this.#remedy = remedy;
+  }
+
+  next(label: string, key: Key | undefined, origin: Origin, isSkipped?: (name: string) => boolean): Use {
+    const base = this.#prefix + keyed(label, key);
+    const last = this.#uses.get(base);
+    if (last && key !== undefined) {
+      throw new NonRetryableError(`"${base}" is used twice in one attempt; give each call its own key`);
+    }
+    if (last && !follows(origin, last)) {
+      throw new NonRetryableError(
+        `"${base}" is used by two parallel chains, so a replay could exchange their values. ${this.#remedy}`,
+      );
+    }
+    const use = { name: base, count: last?.count ?? 0, run: origin.run };
+    do {
+      use.count++;
+      if (use.count > 1) use.name = `${base}#${use.count}`;
+    } while (key === undefined && isSkipped?.(use.name));
+    if (Buffer.byteLength(use.name) > NAME_BYTES) {
+      throw new NonRetryableError(`the name "${use.name}" has more than ${NAME_BYTES} bytes; shorten its parts`);
+    }
+    this.#uses.set(base, use);
+    return use;
+  }
+}
+
+/** Whether every replay makes the call after the earlier use. */
+function follows({ awaited, run }: Origin, last: Use): boolean {
+  if (last.freeAt === undefined) return false;
+  return !awaited || awaited.position >= last.freeAt || awaited === last.run || run === last.run;
+}

@@ -1,0 +1,167 @@
+/** Checkpoints with a function. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { Cancelled, Interrupted, NonRetryableError, RetryLater } from "../errors.ts";
+import { type Json, RawJson } from "../values/json.ts";
+import { causesOf } from "../values/stored-errors.ts";
+import { clean, uuidOf } from "../values/text.ts";
+import { fromTyped, toTyped } from "../values/typed.ts";
+import type { Attempt } from "./attempt.ts";
+import { type Body, runBody } from "./branches.ts";
+import * as calls from "./calls.ts";
+import { withCause } from "./causes.ts";
+import type { Key } from "./names.ts";
+import type { Delivery } from "./order.ts";
+import type { Branch, Call, Level, Outcome } from "./tree.ts";
+
+const TOOL_BYTES = 256;
+const POLL_MILLISECONDS = 10;
+const NEVER_RETRIED = [NonRetryableError, RetryLater, Cancelled, Interrupted];
+
+export interface RetryPolicy {
+  /** How often the function is called within one attempt of the step; 3 by default. */
+  attempts?: number;
+  /** The first delay, which doubles; 1 by default. */
+  backoffSeconds?: number;
+  /** 60 by default. */
+  maxBackoffSeconds?: number;
+  /** Whether to retry after this error; by default after any. */
+  on?: (error: Json) => boolean;
+}
+
+export interface StepOptions {
+  /** With the name, the whole identity of the call. It must be the same in every attempt. */
+  key?: Key;
+  retry?: RetryPolicy;
+  /** Marks the checkpoint as a call of this tool in the task's trace. */
+  tool?: string;
+}
+
+/** The key of the checkpoint whose function has this branch, or else that of the step. */
+export function idempotencyKey(attempt: Attempt, branch: Branch): string {
+  for (const { level } of branch.lineage) if (level.call) level.call.hasReadKey = true;
+  return uuidOf(`amas:${attempt.lease.job.idempotency_key}/${branch.level.call?.name ?? ""}`);
+}
+
+export class Step implements calls.Operation {
+  readonly label: string;
+  readonly key: Key | undefined;
+  readonly #attempt: Attempt;
+  readonly #body: Body;
+  readonly #options: StepOptions;
+
+  constructor(attempt: Attempt, label: string, body: Body, options: StepOptions) {
+    this.label = label;
+    this.key = options.key;
+    this.#attempt = attempt;
+    this.#body = body;
+    this.#options = options;
+  }
+
+  outcomeOf({ value, notes }: calls.Content): Outcome {
+    return { value: notes.isVoid ? undefined : fromTyped(value) };
+  }
+
+  async run(call: Call): Promise<void> {
+    const attempt = this.#attempt;
+    const { lease } = attempt;
+    const { order } = call.branch.level;
+    // A function that may have had its effect runs again, so that the agent learns what it must undo.
+    const isInDoubt = call.entry && !call.entry.notes.hadNoEffect;
+    const isCancelled = (): boolean => lease.isCancelling && !call.isCompensating && !isInDoubt;
+    if (!call.entry && !isCancelled() && (attempt.version || lease.job.cancel_grace_seconds)) {
+      await lease.write("checkpoint", { ...calls.fieldsOf(call), pending: true }, `the checkpoint "${call.name}"`);
+    }
+    if (attempt.ending) return;
+    const content = isCancelled()
+      ? { error: calls.describeError(attempt, new Cancelled()), notes: call.notes }
+      : await this.#callWithRetries(call);
+    if (content) await order.commit(() => this.#store(call, content));
+  }
+
+  /** Returns nothing if the attempt ends between two tries. */
+  async #callWithRetries(call: Call): Promise<calls.Content | undefined> {
+    const attempt = this.#attempt;
+    const { attempts = 3, backoffSeconds = 1, maxBackoffSeconds = 60, on } = this.#options.retry ?? { attempts: 1 };
+    call.hasRetryPolicy = attempts > 1;
+    for (let tries = 1; ; tries++) {
+      const level = attempt.openLevel(call);
+      const outcome = await this.#callOnce(call, level);
+      if (!("error" in outcome && tries < attempts && isTransient(outcome.error) && (on?.(outcome.error) ?? true))) {
+        return this.#contentOf(call, level, outcome);
+      }
+      attempt.caught.take(level.root);
+      const retryAt = attempt.lease.elapsed + Math.min(backoffSeconds * 2 ** (tries - 1), maxBackoffSeconds);
+      // The next try would repeat the inner checkpoints that still run.
+      const isInner = (other: Call): boolean => other.isRunning && other.branch.lineage.includes(level.root);
+      while (!attempt.ending && (attempt.lease.elapsed < retryAt || attempt.hasCall(isInner))) {
+        await sleep(POLL_MILLISECONDS);
+      }
+      if (attempt.ending) return undefined;
+      attempt.stream.discard(level.part);
+    }
+  }
+
+  async #callOnce(call: Call, level: Level): Promise<Outcome> {
+    const attempt = this.#attempt;
+    call.inner = level;
+    const outcome = await withCause(level.latest, () => runBody(attempt, level.root, this.#body));
+    call.inner = undefined;
+    level.isOpen = false;
+    if (level.root.calls.size + level.root.branches.size === 0 && level.latest.position === 0) return outcome;
+    for (const other of attempt.calls) {
+      if (!other.branch.lineage.includes(level.root)) continue;
+      other.abandon?.(undefined, "value" in outcome);
+      if (other.state === "held") calls.finish(attempt, other);
+    }
+    return outcome;
+  }
+
+  async #contentOf(call: Call, level: Level, outcome: Outcome): Promise<calls.Content> {
+    const attempt = this.#attempt;
+    const notes = { ...call.notes };
+    const content: calls.Content = { notes };
+    const innerErrors = attempt.caught.take(level.root, "error" in outcome ? outcome.error : undefined);
+    if ("error" in outcome) {
+      content.error = calls.describeError(attempt, outcome.error, innerErrors);
+      if (!call.hasReadKey && level.latest.position === 0) notes.hadNoEffect = true;
+    } else {
+      content.value = toTyped(outcome.value ?? null, `the value of the checkpoint "${call.name}"`);
+      if (outcome.value === undefined) notes.isVoid = true;
+    }
+    if (level.root.message !== notes.message) notes.lastMessage = level.root.message;
+    if (call.branch.level.call) notes.items = await this.#recordItems(level);
+    else attempt.stream.end(level.part, call.name);
+    return content;
+  }
+
+  /** Stores the items of a nested checkpoint, and returns the name of that record. */
+  async #recordItems({ part }: Level): Promise<string | undefined> {
+    this.#attempt.stream.release([part]);
+    const items = part.recorded.filter((record) => record.part.state !== "discarded").map(({ item }) => item);
+    if (items.length === 0) return undefined;
+    const name = `(attachment) output ${part.name}`;
+    await calls.store(this.#attempt, name, { value: new RawJson(`[${items.join(",")}]`), notes: { isRecord: true } });
+    return name;
+  }
+
+  async #store(call: Call, content: calls.Content): Promise<Delivery> {
+    const attempt = this.#attempt;
+    const { level } = call.branch;
+    const fields = { started: call.started, tool: this.#options.tool && clean(this.#options.tool, TOOL_BYTES) };
+    if (!content.error || !level.isRetried) {
+      await calls.store(attempt, call.name, content, fields);
+      return calls.stored(attempt, call, this, content);
+    }
+    // The next try of the enclosing checkpoint calls this function again, unless the level goes on from the error.
+    level.deferred.push(async () => {
+      await calls.store(attempt, call.name, content, fields);
+      attempt.history.add({ name: call.name, ...content });
+    });
+    return calls.deliveryOf(attempt, call, this, content, call.name);
+  }
+}
+
+function isTransient(error: unknown): boolean {
+  return !causesOf(error).some((cause) => NEVER_RETRIED.some((kind) => cause instanceof kind));
+}

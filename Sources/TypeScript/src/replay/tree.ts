@@ -1,0 +1,139 @@
+/** An attempt is a tree: a level has branches, a branch has calls, and a checkpoint's function is another level. */
+
+import { Cause, type Origin } from "./causes.ts";
+import type { Entry, Notes } from "./history.ts";
+import { Names, type Use } from "./names.ts";
+import { Order, type Surroundings } from "./order.ts";
+import type { StoredPath } from "./stored-path.ts";
+import { Part } from "./stream.ts";
+
+let lastTick = 0;
+
+/** A clock that only orders events. */
+export function tick(): number {
+  return ++lastTick;
+}
+
+export type Outcome = { value: unknown } | { error: unknown };
+
+/** The top of the agent, or one call of a checkpoint's function. */
+export class Level {
+  readonly id = tick();
+  readonly call: Call | undefined;
+  readonly root: Branch;
+  readonly order: Order;
+  readonly part: Part;
+  /** Whether a retry policy may run this level again within the attempt. */
+  readonly isRetried: boolean;
+  /** Writes that are needed only if the level goes on to another call. */
+  readonly deferred: (() => Promise<unknown>)[] = [];
+  deferredStored?: Promise<unknown>;
+  latest = new Cause(this.id, 0, "");
+  isOpen = true;
+
+  constructor(call: Call | undefined, path: StoredPath, surroundings: Surroundings) {
+    const outer = call?.branch.level;
+    this.call = call;
+    this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "");
+    this.order = new Order(path, { ...surroundings, isOpen: () => this.isOpen && surroundings.isOpen() });
+    this.part = new Part(outer?.call && outer.part);
+    this.isRetried = Boolean(call?.hasRetryPolicy || outer?.isRetried);
+  }
+}
+
+/** The root of a level, or the function of a `ctx.branch`. */
+export class Branch {
+  readonly level: Level;
+  /** This branch and all that enclose it, through the levels. */
+  readonly lineage: Branch[];
+  readonly prefix: string;
+  readonly openedAt: number;
+  readonly callNames: Names;
+  readonly branchNames: Names;
+  readonly patchCounts = new Map<string, number>();
+  /** The patches that have first returned true in this attempt, with the count of that call. */
+  readonly newPatches = new Map<string, number>();
+  /** The unfinished ones. */
+  readonly calls = new Set<Call>();
+  readonly branches = new Set<Branch>();
+  /** The waits for a message since the branch has last moved on. */
+  readonly receivers = new Set<Call>();
+  /** An outcome that no call has followed yet. */
+  lastOutcome?: Cause;
+  /** The digest of the last message that the branch has received. */
+  message: string | undefined;
+  /** True once the branch has got `Cancelled`. */
+  isCompensating: boolean;
+
+  constructor(level: Level, parent: Branch | undefined, prefix: string) {
+    const call = parent?.level === level ? undefined : level.call;
+    this.level = level;
+    this.lineage = [this, ...(parent?.lineage ?? [])];
+    this.prefix = prefix;
+    this.openedAt = call?.beganAt ?? tick();
+    this.callNames = new Names(
+      prefix,
+      "Give each call a key, as in ctx.step(name, fn, { key: item.id }), " +
+        "or run each chain in ctx.branch(item.id, async (ctx) => …).",
+    );
+    this.branchNames = new Names(prefix, "Give each ctx.branch its own name.");
+    this.message = call ? call.notes.message : parent?.message;
+    this.isCompensating = (call ?? parent)?.isCompensating ?? false;
+  }
+
+  /** Whether its code has started work outside of checkpoints since its last outcome. */
+  get isWorking(): boolean {
+    return (this.lastOutcome?.openPromises ?? 0) > 0;
+  }
+
+  /** Whether its code only awaits calls. */
+  get isBlocked(): boolean {
+    if (this.isWorking || this.calls.size + this.branches.size === 0) return false;
+    return [...this.branches].every((branch) => branch.isBlocked);
+  }
+}
+
+/** A checkpoint or a wait of this attempt. */
+export class Call {
+  readonly branch: Branch;
+  readonly use: Use;
+  readonly origin: Origin;
+  readonly notes: Notes;
+  readonly beganAt = tick();
+  /** How many outcomes its level had returned when it began. */
+  readonly position: number;
+  readonly isCompensating: boolean;
+  readonly promise: Promise<unknown>;
+  settle: (outcome: Outcome) => void = () => {};
+  name: string;
+  entry?: Entry;
+  /** A held call waits for the replay, and a parked one for the cluster. */
+  state: "held" | "active" | "parked" | "finished" = "held";
+  started?: number;
+  /** The level of its function, while that runs. */
+  inner?: Level;
+  hasRetryPolicy = false;
+  hasReadKey = false;
+  /** Only a wait has it. */
+  abandon?: (reason: unknown, isStored: boolean) => void;
+  /** The position of its outcome, if it has taken a message in this attempt. */
+  receivedAt?: number;
+
+  constructor(branch: Branch, use: Use, origin: Origin, notes: Notes) {
+    this.branch = branch;
+    this.use = use;
+    this.name = use.name;
+    this.origin = origin;
+    this.notes = notes;
+    this.position = branch.level.latest.position;
+    this.isCompensating = branch.isCompensating;
+    this.promise = new Promise((resolve, reject) => {
+      this.settle = (outcome): void => ("error" in outcome ? reject(outcome.error) : resolve(outcome.value));
+    });
+  }
+
+  /** Whether its function works, or its outcome is being stored. */
+  get isRunning(): boolean {
+    return this.state === "active" && !this.inner?.root.isBlocked;
+  }
+}

@@ -1,0 +1,188 @@
+/** Waits: checkpoints whose value the cluster decides. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { Cancelled } from "../errors.ts";
+import { CALL_SECONDS } from "../transport/flusher.ts";
+import type { Json } from "../values/json.ts";
+import { digestOfValue } from "../values/text.ts";
+import type { Attempt } from "./attempt.ts";
+import * as calls from "./calls.ts";
+import type { Key } from "./names.ts";
+import type { Delivery } from "./order.ts";
+import { Slots } from "./slots.ts";
+import type { Call, Outcome } from "./tree.ts";
+
+const POLL_SECONDS = 1;
+const POLLS_PER_ATTEMPT = 32;
+/** A node with too many waiting requests responds at once. */
+const SHORTEST_POLL_SECONDS = 0.1;
+/** How long a message stays in the mailbox while the branch works on after another outcome, which may have won a race. */
+const RACE_SECONDS = 10;
+
+/** The fields of the protocol's `wait`. */
+export interface Conditions {
+  topics?: string[];
+  children?: string[];
+  any?: boolean;
+  approval?: object;
+  seconds?: number;
+  until?: string;
+}
+
+export interface WaitOptions {
+  key?: Key;
+  /** Gives up the wait, which then throws the signal's reason. */
+  signal?: AbortSignal;
+}
+
+const polls = new WeakMap<Attempt, Slots>();
+
+export class Wait implements calls.Operation {
+  readonly mayOverlap = true;
+  readonly label: string;
+  readonly key: Key | undefined;
+  readonly #attempt: Attempt;
+  readonly #conditions: Conditions;
+  readonly #signal: AbortSignal | undefined;
+  readonly #convert: (value: Json) => unknown;
+  #isRegistered = false;
+  #isTaking = false;
+  /** An abandonment that came while the outcome was being taken. */
+  #abandonLater?: () => void;
+  #raceEnd?: number;
+
+  constructor(
+    attempt: Attempt,
+    label: string,
+    conditions: Conditions,
+    options: WaitOptions,
+    convert: (value: Json) => unknown,
+  ) {
+    this.label = label;
+    this.key = options.key;
+    this.#attempt = attempt;
+    this.#conditions = conditions;
+    this.#signal = options.signal;
+    this.#convert = convert;
+  }
+
+  outcomeOf({ value }: calls.Content, call: Call): Outcome {
+    if (value.kind === "cancelled") {
+      this.#attempt.lease.isCancelling = true;
+      return { error: new Cancelled() };
+    }
+    if (value.kind === "message") call.branch.message = digestOfValue(value, "a message");
+    try {
+      return { value: this.#convert(structuredClone(value)) };
+    } catch (error) {
+      return { error };
+    }
+  }
+
+  prepare(call: Call): void {
+    const signal = this.#signal;
+    this.#isRegistered = Boolean(call.entry);
+    call.abandon = (reason, isStored): void => this.#abandon(call, reason, isStored);
+    if (this.#conditions.topics) call.branch.receivers.add(call);
+    if (!signal) return;
+    const abort = (): void => this.#abandon(call, signal.reason, true);
+    const stopListening = (): void => signal.removeEventListener("abort", abort);
+    signal.addEventListener("abort", abort, { signal: this.#attempt.lease.signal });
+    call.promise.then(stopListening, stopListening);
+    if (signal.aborted) abort();
+  }
+
+  async run(call: Call): Promise<void> {
+    const attempt = this.#attempt;
+    // Taking holds back the level's other writes, so parallel waits first register together.
+    let isReady = attempt.calls.size === 1 || (await this.#write(call, "wait", { take: false })).ready;
+    while (this.#isWanted(call)) {
+      if (isReady) {
+        call.state = "active";
+        await attempt.host.slots.acquire(attempt);
+        await call.branch.level.order.commitAlone(() => this.#take(call));
+        if (!this.#isWanted(call)) return;
+      }
+      if (this.#isRegistered && call.state !== "parked") {
+        call.state = "parked";
+        attempt.watchForIdleness();
+      }
+      if (this.#mayHaveLost(call)) await sleep(SHORTEST_POLL_SECONDS * 1_000);
+      isReady = !this.#isRegistered || (await this.#poll(call));
+    }
+  }
+
+  #isWanted(call: Call): boolean {
+    return call.state !== "finished" && !this.#attempt.ending;
+  }
+
+  #mayHaveLost(call: Call): boolean {
+    if (!this.#conditions.topics || !call.branch.isWorking) return false;
+    this.#raceEnd ??= this.#attempt.lease.elapsed + RACE_SECONDS;
+    return this.#attempt.lease.elapsed < this.#raceEnd;
+  }
+
+  #write(call: Call, route: string, options: object = {}): Promise<Json> {
+    this.#isRegistered = true;
+    const fields = { ...calls.fieldsOf(call), ...this.#conditions, ...options };
+    return this.#attempt.lease.write(route, fields, `the wait "${call.name}"`);
+  }
+
+  async #take(call: Call): Promise<Delivery> {
+    if (!this.#isWanted(call) || this.#mayHaveLost(call)) return undefined;
+    this.#isTaking = true;
+    const isJoin = this.#conditions.children && !this.#conditions.any;
+    const { ready, value } = await (isJoin ? this.#write(call, "join") : this.#write(call, "wait", { take: true }));
+    if (!ready) {
+      this.#isTaking = false;
+      return this.#abandonLater;
+    }
+    const deliver = calls.stored(this.#attempt, call, this, { value, notes: call.notes });
+    if (value.kind !== "message") return deliver;
+    return () => {
+      if (this.#abandonLater && !this.#signal?.aborted) throw calls.lostMessage(call);
+      deliver?.();
+      call.receivedAt = call.branch.level.latest.position;
+    };
+  }
+
+  /** Returns whether the wait is ready, and leaves its outcome in the cluster. */
+  async #poll(call: Call): Promise<boolean> {
+    const { lease } = this.#attempt;
+    const slots = polls.get(this.#attempt) ?? new Slots(POLLS_PER_ATTEMPT);
+    polls.set(this.#attempt, slots);
+    await slots.acquire(this);
+    try {
+      if (!this.#isWanted(call)) return false;
+      const start = lease.elapsed;
+      const fields = { ...calls.fieldsOf(call), ...this.#conditions, take: false };
+      const options = { headers: { prefer: `wait=${POLL_SECONDS}` }, timeoutSeconds: CALL_SECONDS + POLL_SECONDS };
+      const { ready } = await lease.read("wait", fields, options);
+      if (!ready && lease.elapsed < start + SHORTEST_POLL_SECONDS) await sleep(SHORTEST_POLL_SECONDS * 1_000);
+      return ready;
+    } catch (error) {
+      // The cluster refuses the poll of a wait that was given up meanwhile.
+      if (this.#isWanted(call)) throw error;
+      return false;
+    } finally {
+      slots.remove(this);
+    }
+  }
+
+  /** Without a reason the wait never returns. Filling its name ends it in the journal, and withdraws an approval. */
+  #abandon(call: Call, reason: unknown, isStored: boolean): void {
+    const attempt = this.#attempt;
+    if (!this.#isWanted(call)) return;
+    if (this.#isTaking) {
+      this.#abandonLater = (): void => this.#abandon(call, reason, isStored);
+      return;
+    }
+    calls.finish(attempt, call);
+    if (reason !== undefined) call.settle({ error: reason });
+    if (!isStored || !this.#isRegistered || call.started === undefined) return;
+    const error = { type: "AbortError", message: "the agent has given up the wait" };
+    const content = { error, notes: { isAbandoned: true } };
+    attempt.history.add({ name: call.name, ...content });
+    calls.store(attempt, call.name, content, { started: call.started }).catch((failure) => attempt.fail(failure));
+  }
+}

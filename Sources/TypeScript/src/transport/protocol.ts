@@ -1,0 +1,61 @@
+/** The documents of the worker protocol, as far as the package reads them. */
+
+import type { Json } from "../values/json.ts";
+
+export interface Job {
+  lease: string;
+  task_id: string;
+  parent_id?: string | null;
+  step: string;
+  agent: string;
+  attempt: number;
+  title: string;
+  description: string;
+  task_type: string;
+  target: string | null;
+  created_by: string;
+  parameters: Record<string, Json>;
+  inputs: Record<string, Json>;
+  idempotency_key: string;
+  prompt: string;
+  model: string;
+  deadline: string | null;
+  budget_left_usd: number | null;
+  traceparent: string | null;
+  replay_model_calls?: boolean;
+  cancel_grace_seconds?: number;
+  cancelling?: boolean;
+  dry_replay?: boolean;
+  has_checkpoints?: boolean;
+  deferred?: boolean;
+  conversation?: { public?: boolean; start?: TurnStart; history_tail?: Json[] } | null;
+}
+
+export interface TurnStart {
+  key: string;
+  turn: number;
+  sender: string;
+  message: Json;
+  state: Json;
+  history_length: number;
+  unfinished_turns: {
+    task_id: string;
+    status: string;
+    sender: string;
+    message: Json;
+    checkpoints: { name: string; value: Json }[];
+    omitted_checkpoints: number;
+  }[];
+}
+
+export interface Checkpoint {
+  name: string;
+  call?: string | null;
+  sequence: number;
+  value?: Json;
+  value_bytes?: number;
+  error?: Json;
+  pending?: boolean;
+  discarded?: boolean;
+  follows_dropped_message?: boolean;
+}

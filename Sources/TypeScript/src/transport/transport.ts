@@ -1,0 +1,35 @@
+import type { Json } from "../values/json.ts";
+
+export interface CallOptions {
+  /** A string is JSON. */
+  body?: string | Uint8Array;
+  headers?: Record<string, string>;
+  /** How long an endpoint may be silent. */
+  timeoutSeconds?: number;
+  /** Asked whenever all endpoints have failed. Without it, each is tried once. */
+  retry?: (failure: Error) => boolean;
+  signal?: AbortSignal;
+}
+
+export interface ModelRequest {
+  method: string;
+  /** Starts with `/v1/`. */
+  path: string;
+  headers: Record<string, string>;
+  body: Uint8Array;
+  signal: AbortSignal;
+}
+
+/** How a worker reaches a cluster: over HTTP, or in memory in a test. Every call must be safe to repeat. */
+export interface Transport {
+  /** The endpoint in use. */
+  readonly url: string;
+  /** `path` follows `/api/v1`. Returns the decoded body or null, and throws `APIError` or `Unavailable`. */
+  call(method: string, path: string, options?: CallOptions): Promise<Json>;
+  /** Like `call`, but returns as soon as a successful response has begun. */
+  stream(method: string, path: string, options?: CallOptions): Promise<Response>;
+  /** Returns the response of the model API, whatever its status. */
+  callModel(request: ModelRequest): Promise<Response>;
+  /** Removes the API key from a text. */
+  redact(text: string): string;
+}

@@ -1,0 +1,38 @@
+import type { Json } from "./json.ts";
+
+/** A task as the client and `ctx.join` return it. */
+export interface Task<Data = Json> {
+  id: string;
+  status: string;
+  /** What a worker's agent has returned; null before that. */
+  data: Data;
+  /** Why the task has failed, or null. */
+  error: string | null;
+  /** The API's whole document, with fields such as `cost_usd`. */
+  document: Json;
+}
+
+/** The optional fields that tasks, children and turns share. */
+export interface TaskFields {
+  title?: string;
+  description?: string;
+  target?: string;
+  priority?: number | string;
+  budgetUsd?: number;
+  deadlineSeconds?: number;
+  onDeadline?: "fail" | "cancel";
+  maxAttempts?: number;
+  concurrencyKey?: string;
+  concurrencyLimit?: number;
+  secret?: string;
+}
+
+export function taskOf(document: Json): Task {
+  return {
+    id: document.task_id,
+    status: document.status,
+    data: document.result?.data ?? null,
+    error: document.error_details?.message ?? null,
+    document,
+  };
+}

@@ -1,0 +1,84 @@
+/** Values that come back with their types. What JSON lacks is stored as `{"$type": NAME, "value": …}`. */
+
+import { isDate, isMap, isSet, isUint8Array } from "node:util/types";
+import { NonRetryableError } from "../errors.ts";
+import { type Json, unstorable } from "./json.ts";
+
+const TAG = "$type";
+
+const restorers: Record<string, (value: Json) => unknown> = {
+  undefined: () => undefined,
+  number: Number,
+  bigint: BigInt,
+  datetime: (text) => new Date(text ?? Number.NaN),
+  url: (text) => new URL(text),
+  buffer: (text) => Buffer.from(text, "base64"),
+  bytes: (text) => new Uint8Array(Buffer.from(text, "base64")),
+  set: (items) => new Set(items),
+  map: (pairs) => new Map(pairs),
+  pairs: Object.fromEntries,
+};
+
+export function toTyped(value: unknown, subject: string): Json {
+  try {
+    return convert(value);
+  } catch (error) {
+    throw unstorable(subject, error);
+  }
+}
+
+/** The result shares no object with its argument. */
+export function fromTyped(stored: Json): Json {
+  if (stored === null || typeof stored !== "object") return stored;
+  if (Array.isArray(stored)) return stored.map(fromTyped);
+  if (!(TAG in stored)) {
+    return Object.fromEntries(Object.entries(stored).map(([name, member]) => [name, fromTyped(member)]));
+  }
+  if (!Object.hasOwn(restorers, stored[TAG])) {
+    throw new NonRetryableError(`a stored value has the type ${stored[TAG]}, which TypeScript cannot restore`);
+  }
+  return restorers[stored[TAG]]?.(fromTyped(stored.value));
+}
+
+function tagged(type: string, value: unknown): Json {
+  return { [TAG]: type, value: convert(value) };
+}
+
+function convert(value: unknown): Json {
+  switch (typeof value) {
+    case "string":
+      return value.toWellFormed();
+    case "boolean":
+      return value;
+    case "number":
+      // The addition turns -0 into 0, as JSON does.
+      return Number.isFinite(value) ? value + 0 : tagged("number", String(value));
+    case "bigint":
+      return tagged("bigint", String(value));
+    case "undefined":
+      return tagged("undefined", null);
+    case "object":
+      return value === null ? null : convertObject(value);
+    case "function":
+    case "symbol":
+      throw new TypeError(`it contains a ${typeof value}`);
+  }
+}
+
+function convertObject(value: object): Json {
+  if (Array.isArray(value)) return Array.from(value, convert);
+  const prototype = Object.getPrototypeOf(value);
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) {
+    const members = Object.entries(value).filter(([, member]) => member !== undefined);
+    if (TAG in value) return tagged("pairs", members);
+    return Object.fromEntries(members.map(([name, member]) => [name.toWellFormed(), convert(member)]));
+  }
+  if (isDate(value)) return tagged("datetime", value.toJSON());
+  if (isUint8Array(value)) {
+    return tagged(Buffer.isBuffer(value) ? "buffer" : "bytes", Buffer.from(value).toString("base64"));
+  }
+  if (isSet(value)) return tagged("set", [...value]);
+  if (isMap(value)) return tagged("map", [...value]);
+  if (value instanceof URL) return tagged("url", value.href);
+  throw new TypeError(`a replay could not restore an instance of ${value.constructor?.name}; use plain data`);
+}

@@ -1,0 +1,112 @@
+/** Turns the ending of an attempt into the fields of the protocol's `complete`. */
+
+import { inspect } from "node:util";
+import { Cancelled, Diverged, NonRetryableError, RetryLater } from "../errors.ts";
+import type { Attempt, Ending } from "../replay/attempt.ts";
+import { causesOf, isError } from "../values/stored-errors.ts";
+import { clean } from "../values/text.ts";
+import type { Turn } from "./conversation.ts";
+
+const MESSAGE_BYTES = 4_000;
+const TRACEBACK_BYTES = 16_000;
+const MOST_FORGOTTEN = 1_000;
+const MOST_NAMED = 5;
+const LONGEST_DELAY_SECONDS = 86_400;
+
+export interface Report {
+  summary?: string;
+  /** Markdown. */
+  output?: string;
+  /** From 0 to 1. */
+  quality?: number;
+}
+
+/** Return it in place of a plain value to add a report. */
+export class Result<Data = unknown> {
+  readonly data: Data;
+  readonly report: Report;
+
+  constructor(data: Data, report: Report = {}) {
+    this.data = data;
+    this.report = report;
+  }
+}
+
+export function completionOf(attempt: Attempt, ending: Ending, turn: Turn | undefined): object {
+  switch (ending.kind) {
+    case "result": {
+      const { data, report } = ending.value instanceof Result ? ending.value : new Result(ending.value);
+      return { ...report, result: data ?? null, conversation: turn?.change() };
+    }
+    case "failure":
+      return attempt.lease.job.dry_replay ? failedReplay(attempt, ending.error) : failure(attempt, ending.error);
+    case "suspension":
+      return { wait: ending.waits };
+    case "release":
+      return { release: true };
+    case "end of dry replay":
+      return matchingReplay(attempt);
+  }
+}
+
+/** Only the stacks: the properties of an HTTP client's error often have its credentials. */
+export function tracebackOf(attempt: Attempt, error: unknown): string {
+  const stacks = causesOf(error).map((cause) => (isError(cause) && cause.stack) || messageOf(attempt, cause));
+  return clean(attempt.lease.redact(stacks.join("\nCaused by: ")), TRACEBACK_BYTES);
+}
+
+function failure(attempt: Attempt, error: unknown): object {
+  const decisive = decisiveOf(error);
+  const seconds = decisive instanceof RetryLater ? Number.parseFloat(String(decisive.seconds)) : Number.NaN;
+  return {
+    error: {
+      message: messageOf(attempt, decisive),
+      retry: !(decisive instanceof NonRetryableError || decisive instanceof Cancelled),
+      retry_after_seconds: Number.isNaN(seconds) ? undefined : Math.min(Math.max(seconds, 0), LONGEST_DELAY_SECONDS),
+      traceback: tracebackOf(attempt, error),
+      diverged: error instanceof Diverged,
+      forget: attempt.top && attempt.caught.take(attempt.top.root, error).slice(0, MOST_FORGOTTEN),
+    },
+  };
+}
+
+function failedReplay(attempt: Attempt, error: unknown): object {
+  if (decisiveOf(error) instanceof Cancelled) return matchingReplay(attempt);
+  return { replay: { outcome: error instanceof Diverged ? "diverged" : "failed", message: messageOf(attempt, error) } };
+}
+
+function matchingReplay({ top, history, calls }: Attempt): object {
+  const count = top?.order.path.required.size ?? 0;
+  const passed = [...(top?.order.path.passedOver ?? [])];
+  const unchecked = [...calls].filter(({ name }) => history.callsOf(`${name}/`).length > 0);
+  let message = `The replay reached ${count - passed.length} of ${count} stored checkpoints, waits and approvals.`;
+  if (passed.length > 0) {
+    message += ` It did not reach ${listOf(passed)}; later code that does their work in other calls would repeat it.`;
+  }
+  if (unchecked.length > 0) message += ` The calls inside the unfinished ${listOf(unchecked)} were not checked.`;
+  return { replay: { outcome: "matches", message } };
+}
+
+function listOf(checkpoints: { name: string }[]): string {
+  const names = checkpoints.slice(0, MOST_NAMED).map(({ name }) => `"${name}"`);
+  return names.join(", ") + (checkpoints.length > MOST_NAMED ? " and more" : "");
+}
+
+/** Libraries throw an error of their own for that of a callback, and `Promise.any` one for several. */
+export function decisiveOf(error: unknown): unknown {
+  const members: unknown[] = error instanceof AggregateError ? (error.errors ?? []) : [];
+  return [error, ...members].flatMap(causesOf).find(isOwnError) ?? error;
+}
+
+function isOwnError(error: unknown): boolean {
+  return error instanceof NonRetryableError || error instanceof RetryLater || error instanceof Cancelled;
+}
+
+function messageOf(attempt: Attempt, error: unknown): string {
+  let message = typeof error === "string" ? error : undefined;
+  if (isError(error)) {
+    const name = error.name === "Error" ? error.constructor.name : error.name;
+    message = isOwnError(error) && error.message ? error.message : `${name}: ${error.message}`;
+  }
+  return clean(attempt.lease.redact(message || inspect(error, { depth: 0 })), MESSAGE_BYTES);
+}

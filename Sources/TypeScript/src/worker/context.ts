@@ -1,0 +1,249 @@
+/** What an agent's function receives. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { format } from "node:util";
+import { Cancelled, NonRetryableError } from "../errors.ts";
+import type { Attempt } from "../replay/attempt.ts";
+import { isPatched, runBranch } from "../replay/branches.ts";
+import { type Operation, perform } from "../replay/calls.ts";
+import { type Key, labelOf } from "../replay/names.ts";
+import { Step, type StepOptions } from "../replay/steps.ts";
+import type { Branch } from "../replay/tree.ts";
+import type { WaitOptions } from "../replay/waits.ts";
+import type { Json } from "../values/json.ts";
+import type { Task } from "../values/task.ts";
+import { clean } from "../values/text.ts";
+import type { LogLevel } from "./log.ts";
+import * as operations from "./operations.ts";
+import { branchOf, keyOf, type Place, places, refuse } from "./place.ts";
+import { TaskContext } from "./task-context.ts";
+import { describeToolCall } from "./tool-calls.ts";
+import { readUpload, saveUpload } from "./uploads.ts";
+
+const PROGRESS_BYTES = 500;
+const CANCELLATION_CHECK_SECONDS = 0.25;
+
+/** The function of an agent, a branch or a checkpoint. */
+export type Action<Value, Parameters = Json> = (ctx: Context<Parameters>) => Value | PromiseLike<Value>;
+
+/** The context of the running agent, branch or checkpoint. */
+export function current(): Context {
+  const place = places.getStore();
+  if (!place) throw new Error("current() was called outside of an agent");
+  return new Context(place);
+}
+
+export function enter<Value>(place: Place, action: Action<Value>): Value | PromiseLike<Value> {
+  return places.run(place, action, new Context(place));
+}
+
+export class Context<Parameters = Json> extends TaskContext<Parameters> {
+  readonly #place: Place;
+  readonly #attempt: Attempt;
+
+  /** @internal */
+  constructor(place: Place) {
+    super(place.attempt.lease.job, place.turn);
+    this.#place = place;
+    this.#attempt = place.attempt;
+  }
+
+  /** @internal */
+  get place(): Place {
+    return this.#place;
+  }
+
+  get version(): string | null {
+    return this.#attempt.host.version ?? null;
+  }
+
+  /** A UUID that is the same in every attempt. Inside the function of a checkpoint, it is that checkpoint's. */
+  get idempotencyKey(): string {
+    return keyOf(this.#place);
+  }
+
+  /** Aborts when the attempt ends. */
+  get signal(): AbortSignal {
+    return this.#attempt.lease.signal;
+  }
+
+  /** Whether the lease has ended, so that nothing more will be stored. */
+  get cancelled(): boolean {
+    return this.signal.aborted;
+  }
+
+  /** Whether the time for compensation is running. A replay may get another value, so read it in checkpoints. */
+  get cancelling(): boolean {
+    return this.#attempt.lease.isCancelling;
+  }
+
+  /** Whether an earlier attempt has already run this code. Use it for metrics and output, not to choose a path. */
+  get replaying(): boolean {
+    return Boolean(this.#attempt.lease.job.dry_replay) || branchOf(this.#place).level.order.path.ahead.size > 0;
+  }
+
+  /** The cluster's OpenAI-compatible API. */
+  get baseUrl(): string {
+    return this.#place.models.baseUrl;
+  }
+
+  /** A key for `baseUrl` that spends this task's budget and ends with the lease. */
+  get apiKey(): string {
+    return this.#attempt.lease.job.lease;
+  }
+
+  /** A `fetch` for `baseUrl` that fails over between nodes. Pass it to the model's client. */
+  get fetch(): typeof fetch {
+    return async (input, init) => this.#place.models.fetch(branchOf(this.#place), new Request(input, init));
+  }
+
+  /** Writes to the task's journal and the worker's logger, except in a replay. Arguments are those of `console`. */
+  get log(): Record<LogLevel, (...values: unknown[]) => void> {
+    return {
+      debug: (...values) => this.#log("debug", values),
+      info: (...values) => this.#log("info", values),
+      warn: (...values) => this.#log("warn", values),
+      error: (...values) => this.#log("error", values),
+    };
+  }
+
+  /** Calls the function and stores its value or error, or replays what an earlier attempt has stored. */
+  step<Value>(name: string, action: Action<Value, Parameters>, options: StepOptions = {}): Promise<Value> {
+    const { turn } = this.#place;
+    const run = (branch: Branch): Value | PromiseLike<Value> => enter({ ...this.#place, branch }, action);
+    const body = turn ? (branch: Branch): Promise<Value> => turn.watching(() => run(branch)) : run;
+    return this.#perform(() => {
+      if (typeof action !== "function") throw new NonRetryableError(`ctx.step("${name}", …) needs a function`);
+      operations.checkOptions("ctx.step", options, ["key", "retry", "tool"]);
+      operations.checkOptions("retry", options.retry ?? {}, ["attempts", "backoffSeconds", "maxBackoffSeconds", "on"]);
+      return new Step(this.#attempt, labelOf(name), body, options);
+    });
+  }
+
+  /** Runs one of several parallel chains. Its calls are named `NAME:call`, and are counted by themselves. */
+  branch<Value>(name: Key, action: Action<Value, Parameters>): Promise<Value> {
+    return runBranch(this.#attempt, branchOf(this.#place), name, (branch) => enter({ ...this.#place, branch }, action));
+  }
+
+  /** A checkpoint that chats show as a tool call: its name, and with `public` its input and result. */
+  toolCall<Value>(
+    name: string,
+    input: unknown,
+    action: Action<Value, Parameters>,
+    { public: isPublic = false, ...options }: StepOptions & { public?: boolean } = {},
+  ): Promise<Value> {
+    const described: Action<Value> = (ctx) => describeToolCall(ctx.#place, name, input, isPublic, () => action(ctx));
+    return this.step(name, described, { tool: name, ...options });
+  }
+
+  /** False while a replay is in the part that was stored without this call, and true from then on. */
+  patched(name: string): boolean {
+    return isPatched(this.#attempt, branchOf(this.#place), name);
+  }
+
+  /** Waits for a user's decision while other branches go on. A rejection or the timeout throws `Rejected`. */
+  approval(name: string, options: operations.ApprovalOptions = {}): Promise<operations.Approval> {
+    return this.#perform(() => operations.approval(this.#attempt, name, options));
+  }
+
+  /** Waits durably and without a slot: for a number of seconds, or until a date. */
+  delay(when: operations.When, options: WaitOptions = {}): Promise<void> {
+    return this.#perform(() => operations.delay(this.#attempt, when, options));
+  }
+
+  /** Returns the value of the topic's next message, or `undefined` after the timeout. */
+  receive<Value = Json>(topic: string, options?: { signal?: AbortSignal; timeout?: undefined }): Promise<Value>;
+  receive<Value = Json>(topic: string, options: operations.ReceiveOptions): Promise<Value | undefined>;
+  receive(topic: string, options: operations.ReceiveOptions = {}): Promise<unknown> {
+    return this.#perform(() => operations.receive(this.#attempt, topic, options));
+  }
+
+  /** Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout. */
+  async select(topics: readonly string[] = [], options: operations.SelectOptions = {}): Promise<operations.Selected> {
+    const first = await this.#perform<Json>(() => operations.select(this.#attempt, topics, options));
+    if (first.kind === "timeout") return { kind: "timeout" };
+    if (first.kind === "children") return { kind: "child", task: (await this.join([first.task_id]))[0] };
+    return { kind: "message", topic: first.topic, value: first.value, sentBy: first.sent_by };
+  }
+
+  /** Starts a child task once, and returns its ID. */
+  spawn(taskType: string, parameters: object = {}, options: operations.SpawnOptions = {}): Promise<string> {
+    return this.#perform(() => operations.spawn(this.#attempt, taskType, parameters, options));
+  }
+
+  /** Waits until all the children have finished, and returns them in this order, whatever their status. */
+  join<Ids extends readonly string[] | []>(children: Ids): Promise<{ -readonly [Index in keyof Ids]: Task }> {
+    if (children?.length === 0) return Promise.resolve([] as Json);
+    return this.#perform(() => operations.join(this.#attempt, children));
+  }
+
+  /** Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does. */
+  cancel(child: string): Promise<void> {
+    return this.#perform(() => operations.cancel(this.#attempt, child));
+  }
+
+  /** In a descendant of a turn, sends a message to that conversation once, and returns the new turn's ID. */
+  sendToConversation(value: unknown, options: operations.ReportOptions = {}): Promise<string> {
+    return this.#perform(() => operations.sendToConversation(this.#attempt, value, options));
+  }
+
+  /** Adds a value to the task's stream. If the checkpoint's function runs again, its earlier items are discarded. */
+  emit(value: unknown): void {
+    this.signal.throwIfAborted();
+    const { level } = branchOf(this.#place);
+    if (!level.call || !level.isOpen) {
+      throw refuse(this.#attempt, "ctx.emit works only in a running checkpoint: ctx.step(name, (ctx) => ctx.emit(…))");
+    }
+    this.#attempt.stream.emit(level.part, value);
+  }
+
+  /** Waits while the cluster is far behind the emitted items. */
+  drain(): Promise<void> {
+    return this.#attempt.stream.drain();
+  }
+
+  /** The next heartbeat carries the latest report. */
+  progress(percent: number, message = ""): void {
+    if (this.#attempt.lease.job.dry_replay) return;
+    this.#attempt.lease.progress = {
+      percent: Math.floor(Math.min(Math.max(percent, 0), 100)) || 0,
+      message: clean(message, PROGRESS_BYTES) || undefined,
+    };
+  }
+
+  /** Is not durable; see `delay`. It throws `Interrupted` when the attempt ends, and `Cancelled` in a checkpoint. */
+  async sleep(seconds: number): Promise<void> {
+    const { lease } = this.#attempt;
+    const branch = branchOf(this.#place);
+    const end = lease.elapsed + seconds;
+    for (let left = seconds; left > 0; left = end - lease.elapsed) {
+      if (lease.isCancelling && branch.level.call && !branch.isCompensating) {
+        branch.isCompensating = true;
+        throw new Cancelled();
+      }
+      await sleep(Math.min(left, CANCELLATION_CHECK_SECONDS) * 1_000);
+      this.signal.throwIfAborted();
+    }
+  }
+
+  /** The bytes of an `upload:ID` in the task's target or parameters. The default is the target. */
+  readUpload(upload = this.target): Promise<Uint8Array> {
+    return readUpload(this.#attempt, upload);
+  }
+
+  /** Like `readUpload`, but streams to a file, which appears only when its digest has been checked. */
+  downloadUpload(path: string, upload = this.target): Promise<void> {
+    return saveUpload(this.#attempt, upload, path);
+  }
+
+  #perform<Value>(describe: () => Operation): Promise<Value> {
+    return perform(this.#attempt, branchOf(this.#place), describe);
+  }
+
+  #log(level: LogLevel, values: unknown[]): void {
+    if (this.replaying) return;
+    const message = this.#attempt.lease.redact(format(...values));
+    this.#place.journal.add(level, branchOf(this.#place).level.call?.name, message);
+    this.#place.logger?.[level](`${this.agent} ${this.taskId}: ${message}`);
+  }
+}

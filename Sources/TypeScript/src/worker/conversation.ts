@@ -1,0 +1,203 @@
+/** One attempt's view of its conversation, and the change that commits with its result. */
+
+import { NonRetryableError } from "../errors.ts";
+import type { Attempt } from "../replay/attempt.ts";
+import type { TurnStart } from "../transport/protocol.ts";
+import { type Json, RawJson, stringify } from "../values/json.ts";
+import { fromTyped, toTyped } from "../values/typed.ts";
+
+const PAGE_ITEMS = 1_000;
+const REMEDY = "because a replay skips its function. Return the value, and make the change after the checkpoint.";
+
+/** A turn that has failed or was cancelled. */
+export interface UnfinishedTurn {
+  taskId: string;
+  status: string;
+  sender: string;
+  message: Json;
+  /** The JSON of the values that it has stored, by name. */
+  checkpoints: Record<string, Json>;
+  /** How many further values were too large or too many to keep. */
+  omittedCheckpoints: number;
+}
+
+export class Turn {
+  readonly start: TurnStart;
+  readonly history: ConversationHistory;
+  readonly #attempt: Attempt;
+  readonly #isInCheckpoint: () => boolean;
+  readonly #firstState: string;
+  /** The copies of the state that running checkpoints have got, by their JSON. */
+  readonly #copies = new Map<string, Record<string, Json>>();
+  #state: Record<string, Json>;
+  /** Counts the uses of the state outside of checkpoints. */
+  #uses = 0;
+
+  constructor(attempt: Attempt, start: TurnStart, isInCheckpoint: () => boolean) {
+    this.start = start;
+    this.history = new ConversationHistory(attempt, start.history_length, () => this.#checkWritable("ctx.history"));
+    this.#attempt = attempt;
+    this.#isInCheckpoint = isInCheckpoint;
+    this.#state = fromTyped(start.state ?? {});
+    this.#firstState = encodeState(this.#state);
+  }
+
+  get state(): Record<string, Json> {
+    if (this.#isInCheckpoint()) return this.#watchedCopy();
+    this.#uses++;
+    return this.#state;
+  }
+
+  set state(state: Record<string, Json>) {
+    this.#checkWritable("ctx.state");
+    this.#uses++;
+    this.#state = state;
+  }
+
+  get unfinished(): UnfinishedTurn[] {
+    return this.start.unfinished_turns.map(({ task_id, checkpoints, omitted_checkpoints, ...turn }) => {
+      const own = checkpoints.filter(({ name }) => !name.startsWith("(attachment) "));
+      const values = Object.fromEntries(own.map(({ name, value }) => [name, value]));
+      return { ...turn, taskId: task_id, checkpoints: values, omittedCheckpoints: omitted_checkpoints };
+    });
+  }
+
+  /** Runs a checkpoint's function, and fails the turn if that has changed the state in place. */
+  async watching<Value>(action: () => Value | PromiseLike<Value>): Promise<Value> {
+    const outsideActivity = (): number => this.#uses + (this.#attempt.top?.latest.position ?? 0);
+    const before = { state: encodeState(this.#state), activity: outsideActivity() };
+    try {
+      return await action();
+    } finally {
+      const isChanged = outsideActivity() === before.activity && encodeState(this.#state) !== before.state;
+      if (isChanged || this.#isCopyChanged()) this.#refuse("ctx.state");
+    }
+  }
+
+  /** The field `conversation` of the completion. */
+  change(): object {
+    const state = encodeState(this.#state);
+    return { ...this.history.change(), state: state === this.#firstState ? undefined : new RawJson(state) };
+  }
+
+  /** Checkpoints get copies, so their changes are known to be theirs, even while other branches run. */
+  #watchedCopy(): Record<string, Json> {
+    const text = encodeState(this.#state);
+    const copy = this.#copies.get(text) ?? fromTyped(toTyped(this.#state, "ctx.state"));
+    this.#copies.set(text, copy);
+    return copy;
+  }
+
+  #isCopyChanged(): boolean {
+    const isChanged = [...this.#copies].some(([text, copy]) => encodeState(copy) !== text);
+    if (this.#attempt.calls.size <= 1) this.#copies.clear();
+    return isChanged;
+  }
+
+  #checkWritable(subject: string): void {
+    if (this.#isInCheckpoint()) this.#refuse(subject);
+  }
+
+  #refuse(subject: string): never {
+    const error = new NonRetryableError(`${subject} is read-only inside a checkpoint, ${REMEDY}`);
+    this.#attempt.fail(error);
+    throw error;
+  }
+}
+
+function encodeState(state: unknown): string {
+  return stringify(toTyped(state, "ctx.state"));
+}
+
+/** A conversation's items, oldest first. Reading downloads only what it needs, and returns copies. */
+export class ConversationHistory<Item = Json> {
+  readonly #attempt: Attempt;
+  readonly #checkWritable: () => void;
+  /** The downloaded items of earlier turns, by index. */
+  readonly #stored = new Map<number, Json>();
+  #storedLength: number;
+  #added: Json[] = [];
+  #isReplaced = false;
+
+  /** @internal */
+  constructor(attempt: Attempt, length: number, checkWritable: () => void) {
+    this.#attempt = attempt;
+    this.#checkWritable = checkWritable;
+    this.#storedLength = length;
+    const tail = attempt.lease.job.conversation?.history_tail ?? [];
+    this.#remember(tail, length - tail.length);
+  }
+
+  get length(): number {
+    return this.#storedLength + this.#added.length;
+  }
+
+  append(item: Item): void {
+    this.extend([item]);
+  }
+
+  extend(items: Iterable<Item>): void {
+    this.#checkWritable();
+    this.#added = this.#added.concat(toTyped([...items], "an item of ctx.history"));
+  }
+
+  replace(items: Iterable<Item>): void {
+    this.#checkWritable();
+    this.#added = toTyped([...items], "an item of ctx.history");
+    this.#storedLength = 0;
+    this.#isReplaced = true;
+  }
+
+  clear(): void {
+    this.replace([]);
+  }
+
+  /** If an earlier turn has added the item, all the others are stored again. */
+  async pop(): Promise<Item | undefined> {
+    this.#checkWritable();
+    if (this.#added.length === 0) this.replace(await this.slice());
+    return fromTyped(this.#added.pop());
+  }
+
+  last(count: number): Promise<Item[]> {
+    return this.slice(Math.max(this.length - count, 0));
+  }
+
+  /** As for an array, a negative index counts from the end. */
+  async slice(start = 0, end = this.length): Promise<Item[]> {
+    const indexOf = (given: number): number => (given < 0 ? Math.max(this.length + given, 0) : given);
+    const storedEnd = Math.min(indexOf(end), this.#storedLength);
+    const added = this.#added.slice(Math.max(indexOf(start) - this.#storedLength, 0), indexOf(end) - storedEnd);
+    const items: Json[] = [];
+    for (let index = indexOf(start); index < storedEnd; index++) {
+      if (!this.#stored.has(index)) await this.#download(index, Math.min(storedEnd - index, PAGE_ITEMS));
+      items.push(this.#stored.get(index));
+    }
+    return fromTyped([...items, ...added]);
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Item> {
+    for (let start = 0; start < this.length; start += PAGE_ITEMS) yield* await this.slice(start, start + PAGE_ITEMS);
+  }
+
+  /** Otherwise a request to a model would silently have `{}` in place of the messages. */
+  toJSON(): never {
+    throw new NonRetryableError(
+      "ctx.history is not an array; use await ctx.history.slice() or ctx.history.last(count)",
+    );
+  }
+
+  /** @internal */
+  change(): object {
+    return { append: this.#added, replace: this.#isReplaced };
+  }
+
+  async #download(start: number, limit: number): Promise<void> {
+    const page = await this.#attempt.request(() => this.#attempt.lease.read("history", { start, limit }));
+    this.#remember(page.items, start);
+  }
+
+  #remember(items: Json[], start: number): void {
+    for (const [offset, item] of items.entries()) this.#stored.set(start + offset, item);
+  }
+}

@@ -1,0 +1,89 @@
+/** `ctx.fetch`: model calls with the lease. */
+
+import { randomUUID } from "node:crypto";
+import { Interrupted, NonRetryableError } from "../errors.ts";
+import type { Attempt } from "../replay/attempt.ts";
+import { type Branch, tick } from "../replay/tree.ts";
+import { digest } from "../values/text.ts";
+
+export class ModelCalls {
+  /** It stays the same during the attempt, whichever node serves a call. */
+  readonly baseUrl: string;
+  /** A cancellation that a framework has caught as the error of a tool. The next call throws it. */
+  cancellation?: unknown;
+  readonly #attempt: Attempt;
+  /** The cluster may have stored a response that the agent never got. A retry must get that one, as a replay will. */
+  readonly #undeliveredKeys = new Map<string, string[]>();
+
+  constructor(attempt: Attempt) {
+    this.baseUrl = `${attempt.lease.transport.url}/v1`;
+    this.#attempt = attempt;
+  }
+
+  async fetch(branch: Branch, request: Request): Promise<Response> {
+    const attempt = this.#attempt;
+    const { cancellation } = this;
+    this.cancellation = undefined;
+    if (cancellation) throw cancellation;
+    if (attempt.ending && !branch.level.call) throw new Interrupted("the attempt has ended");
+    attempt.caught.markHandled(attempt.caught.before(branch, tick(), undefined));
+    const response = await this.#send(branch, request);
+    if (response.status !== 409 || !attempt.lease.job.dry_replay) return response;
+    await branch.level.order.afterReplay("a model call that has no stored response", true);
+    attempt.end({ kind: "end of dry replay" });
+    throw new Interrupted("the dry replay has ended");
+  }
+
+  async #send(branch: Branch, request: Request): Promise<Response> {
+    const attempt = this.#attempt;
+    const base = new URL(`${this.baseUrl}/`).href;
+    if (!request.url.startsWith(base)) throw new NonRetryableError("ctx.fetch serves only URLs under ctx.baseUrl");
+    let onFailure = (): void => {};
+    let received: Promise<unknown> | undefined;
+    attempt.requests++;
+    try {
+      const body = new Uint8Array(await request.arrayBuffer());
+      const headers = Object.fromEntries(request.headers);
+      headers.authorization ??= `Bearer ${attempt.lease.job.lease}`;
+      if (attempt.lease.job.replay_model_calls) onFailure = this.#label(branch, headers, body);
+      const path = `/v1/${request.url.slice(base.length)}`;
+      const signal = anyOf(request.signal, attempt.lease.signal);
+      const response = await attempt.lease.transport.callModel({ method: request.method, path, headers, body, signal });
+      if (!response.ok) onFailure();
+      if (!response.body) return response;
+      // The body is read ahead, so that the request ends even if the agent never reads it.
+      const { readable, writable } = new TransformStream({}, {}, { highWaterMark: Number.MAX_SAFE_INTEGER });
+      received = response.body.pipeTo(writable).catch((error) => error && !request.signal.aborted && onFailure());
+      return new Response(readable, response);
+    } catch (error) {
+      onFailure();
+      throw error;
+    } finally {
+      void Promise.resolve(received).then(() => attempt.requests--);
+    }
+  }
+
+  /** Names the place of the call. Returns a function that keeps its idempotency key for a retry. */
+  #label(branch: Branch, headers: Record<string, string>, body: Uint8Array): () => void {
+    const identity = branch.prefix + digest(body);
+    const keys = this.#undeliveredKeys.get(identity) ?? [];
+    const key = headers["idempotency-key"] ?? keys.shift() ?? randomUUID();
+    this.#undeliveredKeys.set(identity, keys);
+    headers["idempotency-key"] = key;
+    headers["x-amas-checkpoint"] = encodeURIComponent(branch.level.call?.name ?? "");
+    headers["x-amas-branch"] = digest(branch.prefix);
+    return () => {
+      if (!keys.includes(key)) keys.push(key);
+    };
+  }
+}
+
+/** On Node 20, the garbage collector can disconnect the signal of `AbortSignal.any`. */
+function anyOf(...signals: AbortSignal[]): AbortSignal {
+  const controller = new AbortController();
+  for (const signal of signals) {
+    signal.throwIfAborted();
+    signal.addEventListener("abort", () => controller.abort(signal.reason), { once: true });
+  }
+  return controller.signal;
+}

@@ -1,0 +1,143 @@
+/** Turns the arguments of waits and children into their names and requests. The names are a stored format. */
+
+import { inspect } from "node:util";
+import { NonRetryableError, Rejected } from "../errors.ts";
+import type { Attempt } from "../replay/attempt.ts";
+import { Command } from "../replay/commands.ts";
+import { type Key, labelOf } from "../replay/names.ts";
+import { type Conditions, Wait, type WaitOptions } from "../replay/waits.ts";
+import { type Json, parse, snakeCased, stringify } from "../values/json.ts";
+import { type Task, type TaskFields, taskOf } from "../values/task.ts";
+import { digestOfValue } from "../values/text.ts";
+
+/** Seconds, or a point in time. */
+export type When = number | Date;
+
+export interface ReceiveOptions extends Pick<WaitOptions, "signal"> {
+  timeout?: When;
+}
+
+export interface SelectOptions extends ReceiveOptions {
+  children?: readonly string[];
+}
+
+export type Selected =
+  | { kind: "message"; topic: string; value: Json; sentBy: string }
+  | { kind: "child"; task: Task }
+  | { kind: "timeout" };
+
+export interface ApprovalOptions extends WaitOptions {
+  subject?: string;
+  /** A decision holds only for these. Compute them from parameters and checkpoints. */
+  details?: object;
+  timeout?: When;
+  /** Lets the holder of a conversation token see and decide the request. */
+  public?: boolean;
+}
+
+export interface Approval {
+  approvedBy: string;
+  reason: string;
+}
+
+export interface SpawnOptions extends TaskFields {
+  /** A detached child is not cancelled with its parent. */
+  detached?: boolean;
+  /** Identifies the child in a replay, in place of its parameters and fields. */
+  key?: Key;
+}
+
+export interface ReportOptions extends TaskFields {
+  public?: boolean;
+  key?: Key;
+}
+
+/** JavaScript has no compiler that notices a misspelt or misplaced option. */
+export function checkOptions(subject: string, options: object, known: string[]): void {
+  if (typeof options !== "object" || options === null || options instanceof Date) {
+    throw new NonRetryableError(`the options of ${subject} must be an object with any of ${known.join(", ")}`);
+  }
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown) throw new NonRetryableError(`${subject} has no option ${unknown}; it takes ${known.join(", ")}`);
+}
+
+export function delay(attempt: Attempt, when: When, options: WaitOptions): Wait {
+  checkOptions("ctx.delay", options, ["key", "signal"]);
+  return new Wait(attempt, "(delay)", timeoutOf(when), options, () => undefined);
+}
+
+export function receive(attempt: Attempt, topic: string, options: ReceiveOptions): Wait {
+  checkOptions("ctx.receive", options, ["timeout", "signal"]);
+  const conditions = { topics: [topic], ...timeoutOf(options.timeout) };
+  return new Wait(attempt, `(receive) ${labelOf(topic)}`, conditions, options, ({ value }) => value);
+}
+
+/** Its value is the protocol's. */
+export function select(attempt: Attempt, givenTopics: readonly string[], options: SelectOptions): Wait {
+  checkOptions("ctx.select", options, ["children", "timeout", "signal"]);
+  const topics = distinct(givenTopics, "the topics of ctx.select");
+  const children = distinct(options.children ?? [], "the children of ctx.select");
+  const conditions = {
+    ...(topics.length > 0 && { topics }),
+    ...(children.length > 0 && { children, any: true }),
+    ...timeoutOf(options.timeout),
+  };
+  const label = `(select) ${digestOfValue([topics, children], "the topics")}`;
+  return new Wait(attempt, label, conditions, options, (value) => value);
+}
+
+export function approval(attempt: Attempt, name: string, options: ApprovalOptions): Wait {
+  checkOptions("ctx.approval", options, ["subject", "details", "timeout", "public", "key", "signal"]);
+  const subject = options.subject || name;
+  const details = parse(stringify(options.details ?? {}, `the approval request "${name}"`));
+  // With the digest in the name, no replay can give a decision to a request for something else.
+  const content = digestOfValue(Object.keys(details).length > 0 ? details : subject, name);
+  const conditions = { approval: { name, subject, details, public: options.public }, ...timeoutOf(options.timeout) };
+  return new Wait(attempt, `(decision) ${labelOf(name)} ${content}`, conditions, options, (outcome): Approval => {
+    if (!outcome.approved) throw new Rejected(name, outcome.decided_by ?? null, outcome.reason ?? "");
+    return { approvedBy: outcome.decided_by, reason: outcome.reason };
+  });
+}
+
+export function join(attempt: Attempt, given: readonly string[]): Wait {
+  const children = distinct(given, "the children of ctx.join");
+  const ids = [...given];
+  return new Wait(attempt, `(join) ${digestOfValue(children, "the children")}`, { children }, {}, ({ tasks }) => {
+    const documents = new Map(children.map((id, index) => [id, tasks[index]]));
+    const missing = { reason: "not_found", message: "the task was deleted, or is not a child of this task" };
+    return ids.map((id) => taskOf(documents.get(id) ?? { task_id: id, status: "failed", error_details: missing }));
+  });
+}
+
+export function spawn(attempt: Attempt, taskType: string, parameters: object, options: SpawnOptions): Command {
+  const { key, detached = false, title = taskType, ...fields } = options;
+  const request = { task: { title, task_type: taskType, parameters, ...snakeCased(fields) }, detached };
+  return identified(attempt, `(spawn) ${labelOf(taskType)}`, "spawn", request, key);
+}
+
+export function sendToConversation(attempt: Attempt, value: unknown, { key, ...fields }: ReportOptions): Command {
+  return identified(attempt, "(send)", "send", { message: { ...snakeCased(fields), value: value ?? null } }, key);
+}
+
+export function cancel(attempt: Attempt, child: string): Command {
+  return new Command(attempt, `(cancel) ${labelOf(child)}`, "checkpoint", { value: null, cancel_child: child });
+}
+
+function identified(attempt: Attempt, label: string, route: string, request: object, key: Key | undefined): Command {
+  const content = key === undefined ? ` ${digestOfValue(request, `"${label}"`)}` : "";
+  return new Command(attempt, label + content, route, request, key);
+}
+
+function timeoutOf(when: When | undefined): Conditions {
+  if (when === undefined) return {};
+  if (when instanceof Date && when.toJSON()) return { until: when.toJSON() };
+  if (typeof when === "number" && Number.isFinite(when)) return { seconds: Math.max(0, when) };
+  throw new NonRetryableError(`the time ${inspect(when)} must be a number of seconds or a Date`);
+}
+
+function distinct(texts: readonly string[], subject: string): string[] {
+  if (!Array.isArray(texts) || texts.some((text) => typeof text !== "string")) {
+    throw new NonRetryableError(`${subject} must be an array of strings; await each promise first`);
+  }
+  return [...new Set(texts)].sort();
+}

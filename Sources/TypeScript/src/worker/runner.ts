@@ -1,0 +1,187 @@
+/** Runs claimed jobs, from loading their history to reporting their end. */
+
+import { Cancelled, Interrupted, NonRetryableError } from "../errors.ts";
+import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
+import { runBody } from "../replay/branches.ts";
+import { currentCause, INTERNAL, trackCauses, withCause } from "../replay/causes.ts";
+import { Slots } from "../replay/slots.ts";
+import { Flusher } from "../transport/flusher.ts";
+import { renew } from "../transport/heartbeats.ts";
+import { Lease } from "../transport/lease.ts";
+import type { Job } from "../transport/protocol.ts";
+import type { Transport } from "../transport/transport.ts";
+import { causesOf, type ErrorClass, ErrorClasses } from "../values/stored-errors.ts";
+import { completionOf, decisiveOf, tracebackOf } from "./completion.ts";
+import { enter } from "./context.ts";
+import { Turn } from "./conversation.ts";
+import { type Agent, checkJob } from "./definitions.ts";
+import { JournalLog, type Logger } from "./log.ts";
+import { ModelCalls } from "./models.ts";
+import { type Place, places } from "./place.ts";
+
+const ANNOUNCEMENTS: Record<Ending["kind"], string> = {
+  result: "has completed",
+  failure: "has failed in this attempt",
+  suspension: "waits",
+  release: "is handed over to another worker",
+  "end of dry replay": "has ended its dry replay",
+};
+
+export interface RunnerSettings {
+  agents: Map<string, Agent>;
+  version: string | undefined;
+  errors: readonly ErrorClass[];
+  logger: Logger | null;
+  slots: number;
+  idleSeconds: number;
+  settleSeconds: number;
+}
+
+export class Runner {
+  readonly attempts = new Set<Attempt>();
+  readonly host: Host;
+  readonly flusher: Flusher;
+  readonly #transport: Transport;
+  readonly #settings: RunnerSettings;
+  #stopTracking?: () => void;
+
+  constructor(transport: Transport, settings: RunnerSettings) {
+    const errors = new ErrorClasses(settings.errors, (message) => settings.logger?.warn(message));
+    this.host = { ...settings, errors, slots: new Slots(settings.slots) };
+    this.flusher = new Flusher(transport);
+    this.#transport = transport;
+    this.#settings = settings;
+    this.#stopTracking = trackCauses();
+  }
+
+  get leases(): Lease[] {
+    return [...this.attempts].map(({ lease }) => lease).filter(({ signal }) => !signal.aborted);
+  }
+
+  renew(): Promise<void> {
+    return renew(this.#transport, this.leases);
+  }
+
+  /** Returns when the attempt has ended. With `mayHaveExpired`, it first checks that no other worker has the step. */
+  run(job: Job, mayHaveExpired = false): Promise<void> {
+    const attempt = new Attempt(new Lease(job, this.#transport, this.flusher), this.host);
+    this.attempts.add(attempt);
+    return withCause(INTERNAL, () => this.#run(attempt, mayHaveExpired));
+  }
+
+  close(): void {
+    for (const lease of this.leases) lease.end("the worker has stopped");
+    this.#stopTracking?.();
+    this.#stopTracking = undefined;
+  }
+
+  async #run(attempt: Attempt, mayHaveExpired: boolean): Promise<void> {
+    const { lease } = attempt;
+    let place: Place | undefined;
+    const start = async (): Promise<void> => {
+      await this.host.slots.acquire(attempt);
+      if (mayHaveExpired) await lease.read("job", {});
+      if (attempt.ending) return;
+      const prepared = await this.#prepare(attempt);
+      place = prepared;
+      await withCause(prepared.branch.level.latest, () => this.#runAgent(prepared));
+    };
+    start().catch((error) => attempt.fail(error));
+    try {
+      const ending = await attempt.ended;
+      if (ending.kind !== "result") {
+        await attempt.settle(() => attempt.requests > 0 || attempt.hasCall((call) => call.isRunning));
+      }
+      await this.#report(attempt, ending, place);
+    } catch (error) {
+      this.#settings.logger?.warn(`gave up the step of ${lease.job.task_id}: ${lease.redact(String(error))}`);
+    }
+    lease.end("the attempt has ended");
+    for (const call of attempt.calls) {
+      if (!call.abandon) attempt.interrupt(call.branch.level, (error) => call.settle({ error }));
+    }
+    this.attempts.delete(attempt);
+    this.host.slots.remove(attempt);
+  }
+
+  async #prepare(attempt: Attempt): Promise<Place> {
+    const { lease } = attempt;
+    this.#announce(lease, `starts attempt ${lease.job.attempt}`);
+    if (lease.job.deferred) {
+      const { parameters, inputs } = await lease.read("job", {});
+      lease.job = { ...lease.job, parameters, inputs };
+    }
+    if (lease.job.has_checkpoints) await attempt.history.load();
+    const { conversation } = lease.job;
+    const start = conversation && (conversation.start ?? (await lease.read("conversation", {})));
+    const isInCheckpoint = (): boolean => {
+      const running = places.getStore();
+      return running?.attempt === attempt && running.branch.level !== attempt.top;
+    };
+    attempt.top = attempt.openLevel();
+    return {
+      branch: attempt.top.root,
+      attempt,
+      turn: start ? new Turn(attempt, start, isInCheckpoint) : undefined,
+      models: new ModelCalls(attempt),
+      journal: new JournalLog(lease),
+      logger: this.#settings.logger,
+    };
+  }
+
+  async #runAgent(place: Place): Promise<void> {
+    const { attempt, branch } = place;
+    const { job } = attempt.lease;
+    const { level } = branch;
+    const agent = this.#settings.agents.get(job.agent);
+    if (!agent || attempt.ending) return attempt.end({ kind: "release" });
+    checkJob(agent, job);
+    const outcome = await runBody(attempt, branch, () => enter(place, agent.run));
+    if ("error" in outcome) throw outcome.error;
+    if (place.models.cancellation) throw place.models.cancellation;
+    const { position } = currentCause(level.id) ?? level.latest;
+    await level.order.afterReplay("the end of the agent", true);
+    // A checkpoint that began after the last awaited outcome has lost no race. The agent has only not awaited it.
+    await attempt.settle(
+      () =>
+        !attempt.ending &&
+        attempt.hasCall((call) => call.branch.level === level && !call.abandon && call.position >= position),
+    );
+    attempt.end(job.dry_replay ? { kind: "end of dry replay" } : { kind: "result", value: outcome.value });
+  }
+
+  async #report(attempt: Attempt, ending: Ending, place: Place | undefined): Promise<void> {
+    const { lease } = attempt;
+    lease.signal.throwIfAborted();
+    attempt.stream.release();
+    const lines = await place?.journal.finish();
+    try {
+      await lease.write("complete", { ...completionOf(attempt, ending, place?.turn), lines }, `the ${ending.kind}`);
+    } catch (error) {
+      if (ending.kind === "failure" || !(error instanceof NonRetryableError)) throw error;
+      return this.#report(attempt, { kind: "failure", error }, place);
+    }
+    if (ending.kind !== "failure") return this.#announce(lease, ANNOUNCEMENTS[ending.kind]);
+    if (decisiveOf(ending.error) instanceof Cancelled) return this.#announce(lease, "was cancelled");
+    this.#announce(lease, ANNOUNCEMENTS.failure);
+    this.#settings.logger?.warn(`${lease.job.agent} ${lease.job.task_id}: ${tracebackOf(attempt, ending.error)}`);
+  }
+
+  #announce({ job }: Lease, event: string): void {
+    this.#settings.logger?.info(`${job.agent} ${event}: ${this.#transport.url}/ui/tasks/${job.task_id}`);
+  }
+}
+
+/** Fails only the attempt whose code has thrown. For any other error, Node does what it would without a listener. */
+export function onUncaughtException(error: Error): void {
+  const place = places.getStore();
+  if (causesOf(error).some((cause) => cause instanceof Interrupted)) return;
+  if (place) {
+    const { attempt, logger } = place;
+    if (attempt.ending) logger?.warn(`uncaught after ${attempt.lease.job.task_id}: ${tracebackOf(attempt, error)}`);
+    attempt.fail(error);
+  } else if (process.listeners("uncaughtException").every((listener) => listener === onUncaughtException)) {
+    console.error(error);
+    process.exit(1);
+  }
+}

@@ -1,0 +1,95 @@
+import { NonRetryableError } from "../errors.ts";
+import type { Job } from "../transport/protocol.ts";
+import type { Json } from "../values/json.ts";
+import type { ConversationHistory, Turn, UnfinishedTurn } from "./conversation.ts";
+
+/** The part of a context that describes its task and its turn. */
+export class TaskContext<Parameters> {
+  readonly taskId: string;
+  readonly parentId: string | null;
+  readonly stepId: string;
+  readonly agent: string;
+  /** From 1. It also increases after a suspension or a resume. */
+  readonly attempt: number;
+  readonly title: string;
+  readonly description: string;
+  readonly taskType: string;
+  readonly target: string | null;
+  readonly createdBy: string;
+  readonly parameters: Parameters;
+  /** The results of the steps and tasks that this step needs. */
+  readonly inputs: Record<string, Json>;
+  readonly prompt: string;
+  readonly model: string;
+  readonly deadline: string | null;
+  readonly budgetLeftUsd: number | null;
+  readonly traceparent: string | null;
+  /** Whether this is a turn that conversation tokens may read. */
+  readonly isPublic: boolean;
+  readonly #turn: Turn | undefined;
+
+  /** @internal */
+  constructor(job: Job, turn: Turn | undefined) {
+    this.taskId = job.task_id;
+    this.parentId = job.parent_id ?? null;
+    this.stepId = job.step;
+    this.agent = job.agent;
+    this.attempt = job.attempt;
+    this.title = job.title;
+    this.description = job.description;
+    this.taskType = job.task_type;
+    this.target = job.target;
+    this.createdBy = job.created_by;
+    this.parameters = job.parameters as Parameters;
+    this.inputs = job.inputs;
+    this.prompt = job.prompt;
+    this.model = job.model;
+    this.deadline = job.deadline;
+    this.budgetLeftUsd = job.budget_left_usd;
+    this.traceparent = job.traceparent;
+    this.isPublic = job.conversation?.public ?? false;
+    this.#turn = turn;
+  }
+
+  /** The value that has started this turn of a conversation. */
+  get message(): Json {
+    return this.#requireTurn().start.message;
+  }
+
+  /** A user's name, `rule:ID`, `task:ID` or `token:ID`. The cluster sets it. */
+  get sender(): string {
+    return this.#requireTurn().start.sender;
+  }
+
+  get conversationKey(): string {
+    return this.#requireTurn().start.key;
+  }
+
+  /** The number of this turn, from 1. */
+  get turn(): number {
+    return this.#requireTurn().start.turn;
+  }
+
+  /** Its changes commit with the turn's result. It is read-only inside a checkpoint, as is `history`. */
+  get state(): Record<string, Json> {
+    return this.#requireTurn().state;
+  }
+
+  set state(state: Record<string, Json>) {
+    this.#requireTurn().state = state;
+  }
+
+  get history(): ConversationHistory {
+    return this.#requireTurn().history;
+  }
+
+  /** The turns that have failed or were cancelled since the last completed one, oldest first. */
+  get unfinishedTurns(): UnfinishedTurn[] {
+    return this.#requireTurn().unfinished;
+  }
+
+  #requireTurn(): Turn {
+    if (this.#turn) return this.#turn;
+    throw new NonRetryableError(`this task is not a turn; register the agent ${this.agent} with conversation: true`);
+  }
+}

@@ -1,0 +1,230 @@
+/** Claims steps from a queue and runs them. */
+
+import { randomUUID } from "node:crypto";
+import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AccessDenied, APIError, Unavailable } from "../errors.ts";
+import { CALL_SECONDS } from "../transport/flusher.ts";
+import { HEARTBEAT_MILLISECONDS, startStandby } from "../transport/heartbeats.ts";
+import { type ConnectionOptions, HttpTransport } from "../transport/http.ts";
+import { type Json, snakeCased } from "../values/json.ts";
+import type { ErrorClass } from "../values/stored-errors.ts";
+import { CLAIM_WAIT_SECONDS, Claims, MOST_LEASES } from "./claims.ts";
+import type { Action } from "./context.ts";
+import { type AgentOptions, createAgent } from "./definitions.ts";
+import { type Logger, standardError } from "./log.ts";
+import { checkOptions } from "./operations.ts";
+import { onUncaughtException, Runner, type RunnerSettings } from "./runner.ts";
+
+const VERSION = /^[A-Za-z0-9][\w.+:@/-]{0,127}$/;
+const AGENT_ID = /^[a-z0-9_]{1,64}$/;
+const CLAIM_AGENTS = 500;
+const BACKOFF_MILLISECONDS = 250;
+const SHUTDOWN_POLL_MILLISECONDS = 20;
+/** How long running checkpoints may take once the grace period is over. */
+const RELEASE_SECONDS = 5;
+const DAY_SECONDS = 86_400;
+
+export interface WorkerOptions extends ConnectionOptions {
+  /** Names the code; the default is `AMAS_VERSION`. A step stays with the version that first claims it. */
+  version?: string;
+  /** Shown in `amas workers`. */
+  name?: string;
+  /** The error classes that checkpoints restore, so that `instanceof` works. */
+  errors?: readonly ErrorClass[];
+  /** The default writes to the standard error. */
+  logger?: Logger | null;
+  /** Steps at once. */
+  slots?: number;
+  /** How long a dead worker keeps its steps. */
+  leaseSeconds?: number;
+  /** How long running steps may take at shutdown. */
+  graceSeconds?: number;
+  /** How long a failure waits for the checkpoints that run beside it. */
+  settleSeconds?: number;
+  /** How long a waiting agent stays in memory. */
+  idleSeconds?: number;
+  /** How long a blocked event loop keeps its steps. */
+  blockedSeconds?: number;
+}
+
+const NUMBERS = {
+  slots: { preset: 16, least: 1, most: MOST_LEASES },
+  leaseSeconds: { preset: 3, least: CLAIM_WAIT_SECONDS + 1, most: DAY_SECONDS },
+  graceSeconds: { preset: 20, least: 0, most: Number.POSITIVE_INFINITY },
+  settleSeconds: { preset: 30, least: 0, most: Number.POSITIVE_INFINITY },
+  idleSeconds: { preset: 5, least: 0, most: Number.POSITIVE_INFINITY },
+  blockedSeconds: { preset: 300, least: 0, most: Number.POSITIVE_INFINITY },
+};
+type Numbers = Record<keyof typeof NUMBERS, number>;
+
+export class Worker {
+  readonly queue: string;
+  readonly name: string;
+  readonly version: string | undefined;
+  /** @internal */
+  readonly settings: RunnerSettings & Numbers;
+  readonly #connection: ConnectionOptions;
+  #hasRun = false;
+  #isClosed = false;
+  #stopRequests = 0;
+  #onStop?: () => void;
+
+  /** It connects only in `run`, so a test can import the agents without credentials. */
+  constructor(queue: string, options: WorkerOptions = {}) {
+    const others = ["version", "name", "errors", "logger", "url", "token", "tls"];
+    checkOptions("Worker", options, [...others, ...Object.keys(NUMBERS)]);
+    const { version = process.env.AMAS_VERSION || undefined, errors = [], logger = standardError } = options;
+    if (version !== undefined && !(typeof version === "string" && VERSION.test(version))) {
+      throw new RangeError(
+        `the version "${version}" must be a string of 1 to 128 letters, digits and . _ + - : @ /, ` +
+          "and start with a letter or a digit",
+      );
+    }
+    this.queue = queue;
+    this.name = options.name ?? `${hostname().slice(0, 64)}-${process.pid}-${randomUUID().slice(0, 4)}`;
+    this.version = version;
+    this.settings = { agents: new Map(), version, errors, logger, ...numbersOf(options) };
+    this.#connection = options;
+  }
+
+  /** Registers an agent, and a task type of the same name. */
+  agent<Parameters = Json>(id: string, run: Action<unknown, Parameters>, options: AgentOptions = {}): this {
+    if (typeof run !== "function") throw new TypeError("register an agent as worker.agent(id, function, options)");
+    if (!AGENT_ID.test(id)) throw new RangeError(`the agent ID "${id}" must be 1 to 64 characters of a-z, 0-9 and _`);
+    if (this.settings.agents.has(id)) throw new RangeError(`the agent ${id} is registered twice`);
+    if (this.#hasRun) throw new Error(`the agent ${id} must be registered before worker.run()`);
+    const definition = { name: id, ...snakeCased(options), agent_id: id, queue: this.queue };
+    this.settings.agents.set(id, { run, definition });
+    return this;
+  }
+
+  /** Works until `stop`, SIGTERM or SIGINT. Throws `AccessDenied` if the cluster rejects the key. */
+  async run(): Promise<void> {
+    if (this.settings.agents.size === 0) throw new Error("the worker has no agents; register one with worker.agent");
+    if (this.#hasRun) throw new Error("a worker runs only once; create another");
+    this.#hasRun = true;
+    const transport = new HttpTransport(this.#connection);
+    const runner = new Runner(transport, this.settings);
+    const standby = startStandby({ ...transport.credentials(), blockedSeconds: this.settings.blockedSeconds });
+    const updateStandby = (isRenewed: boolean): void =>
+      standby.postMessage({ leases: runner.leases.map(({ job }) => job.lease), isRenewed });
+    const claims = new Claims(transport, runner, this.#claimFields(), () => updateStandby(false));
+    const stop = (): void => this.stop();
+    process.on("SIGTERM", stop).on("SIGINT", stop).on("uncaughtException", onUncaughtException);
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#onStop = resolve;
+        standby.on("error", reject);
+        this.#claimSteps(transport, claims).then(resolve, reject);
+        this.#sendHeartbeats(runner, () => updateStandby(true)).catch(reject);
+      });
+      await this.#drain(runner, claims);
+    } finally {
+      this.#isClosed = true;
+      claims.stop();
+      runner.close();
+      transport.close();
+      await standby.terminate();
+      process.off("SIGTERM", stop).off("SIGINT", stop).off("uncaughtException", onUncaughtException);
+    }
+  }
+
+  /** Starts a graceful shutdown. A second call ends the grace period. */
+  stop(): void {
+    this.#stopRequests++;
+    this.#onStop?.();
+  }
+
+  #claimFields(): object {
+    const { agents, leaseSeconds } = this.settings;
+    return {
+      queues: [this.queue],
+      worker: this.name,
+      lease_seconds: leaseSeconds,
+      // With more agents than a claim can name, the worker takes any step, and releases those that it cannot run.
+      agents: agents.size <= CLAIM_AGENTS ? [...agents.keys()] : undefined,
+      conversations: [...agents.values()].some(({ definition }) => definition.conversation),
+      ...(this.version && { version: this.version, features: ["dry_replay"] }),
+    };
+  }
+
+  async #claimSteps(transport: HttpTransport, claims: Claims): Promise<void> {
+    const { agents, logger } = this.settings;
+    let hasAgents = false;
+    let lastProblem = "";
+    while (this.#stopRequests === 0 && !this.#isClosed) {
+      const start = performance.now();
+      try {
+        if (!hasAgents) {
+          for (const agent of agents.values()) await createAgent(transport, agent, logger);
+          hasAgents = true;
+          const source = `the queue ${this.queue}${this.version ? ` as version ${this.version}` : ""}`;
+          logger?.info(`worker ${this.name} runs ${[...agents.keys()].join(", ")} from ${source}`);
+        }
+        const hasSteps = await claims.poll();
+        lastProblem = "";
+        if (hasSteps) continue;
+      } catch (error) {
+        const problem = claimProblem(error);
+        if (problem !== lastProblem && !this.#isClosed) logger?.warn(`${problem}, and will keep trying: ${error}`);
+        lastProblem = problem;
+      }
+      await sleep(Math.max(start + BACKOFF_MILLISECONDS - performance.now(), 0));
+    }
+  }
+
+  async #sendHeartbeats(runner: Runner, onRenewed: () => void): Promise<void> {
+    while (!this.#isClosed) {
+      const interval = sleep(HEARTBEAT_MILLISECONDS);
+      try {
+        await runner.renew();
+        onRenewed();
+      } catch (error) {
+        // The steps continue: leases do not expire while the cluster has no leader.
+        if (error instanceof AccessDenied) throw error;
+        this.settings.logger?.debug(`a heartbeat has failed: ${error}`);
+      }
+      await interval;
+    }
+  }
+
+  async #drain(runner: Runner, claims: Claims): Promise<void> {
+    const { attempts, host } = runner;
+    const mayWait = (): boolean => this.#stopRequests < 2 && attempts.size > 0;
+    claims.stop();
+    host.idleSeconds = 0;
+    this.settings.logger?.info(`worker ${this.name} is stopping with ${attempts.size} running steps`);
+    await waitWhile(mayWait, this.settings.graceSeconds);
+    // The last claim would take the steps that are released here.
+    await waitWhile(() => claims.isOpen, CLAIM_WAIT_SECONDS + 1);
+    for (const attempt of attempts) attempt.end({ kind: "release" });
+    await waitWhile(mayWait, RELEASE_SECONDS);
+    host.settleSeconds = 0;
+    // A lease that cannot be released expires.
+    await waitWhile(() => attempts.size > 0, CALL_SECONDS);
+  }
+}
+
+function numbersOf(options: WorkerOptions): Numbers {
+  const entries = Object.entries(NUMBERS).map(([name, { preset, least, most }]) => {
+    const value = options[name as keyof Numbers] ?? preset;
+    if (typeof value === "number" && value >= least && value <= most) return [name, value];
+    throw new RangeError(`${name} is ${value}; it must be a number from ${least} to ${most}`);
+  });
+  return Object.fromEntries(entries);
+}
+
+async function waitWhile(isBusy: () => boolean, seconds: number): Promise<void> {
+  const end = performance.now() + seconds * 1_000;
+  while (isBusy() && performance.now() < end) await sleep(SHUTDOWN_POLL_MILLISECONDS);
+}
+
+/** Throws the error if repeating the claim cannot help. */
+function claimProblem(error: unknown): string {
+  if (error instanceof Unavailable || (error instanceof APIError && error.status >= 500)) return "cannot claim steps";
+  if (!(error instanceof APIError)) throw error;
+  const isOlderNode = error.problem.errors?.some(({ field }) => field === "protocol" || field === "conversations");
+  if (!isOlderNode && error.code !== "wrong_state") throw error;
+  return "cannot claim steps until the cluster is upgraded to state machine version 13";
+}
