@@ -1,0 +1,185 @@
+import { readFile } from "node:fs/promises";
+import { basename } from "node:path";
+import { sleep } from "../transport/http-failover.ts";
+import type { Json } from "../values/json.ts";
+import type { Task, TaskFields } from "../values/task.ts";
+import { bodyOf, type ClientOptions, Connection, once, TRANSFER_SECONDS, type WaitOptions } from "./connection.ts";
+import { Conversation, type Owner } from "./conversation.ts";
+import { query, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.ts";
+import { readEvents, Stream } from "./streams.ts";
+
+export interface SubmitOptions extends TaskFields {
+  idempotencyKey?: string;
+  /** Any other field of `POST /api/v1/tasks`, in camel case. */
+  [field: string]: unknown;
+}
+
+export interface DecisionOptions {
+  /** The request that you have reviewed, so that no later one is decided. */
+  request?: string;
+  step?: string;
+  reason?: string;
+}
+
+export interface ResumeOptions {
+  /** Discards this checkpoint and the later ones. In a plan, `step` names its step. */
+  fromCheckpoint?: string;
+  step?: string;
+  version?: string;
+  /** The new total budget. */
+  budgetUsd?: number;
+  /** Removes the messages with these journal IDs, and discards what followed a received one. */
+  dropMessages?: readonly string[];
+}
+
+const EVENTS_IDLE_SECONDS = 45;
+/** A move waits for a worker's dry replay. */
+const MOVE_SECONDS = 90;
+
+/** Submits and follows tasks. */
+export class Client {
+  readonly #connection: Connection;
+
+  constructor(options: ClientOptions = {}) {
+    if (typeof options !== "object") throw new TypeError("a client takes options: new Client({ url, token })");
+    this.#connection = new Connection(options);
+  }
+
+  /** Ends unfinished calls. Idle connections do not keep the process alive, so it is optional. */
+  close(): void {
+    this.#connection.transport.close();
+  }
+
+  /** Creates a task once, however often the request is repeated. */
+  async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Task> {
+    const fields = { ...options, title: options.title ?? taskType, taskType, parameters };
+    return this.#connection.task("POST", "/tasks", once(fields));
+  }
+
+  /** Submits a task and waits for it. Throws `TaskFailed` unless it completes. */
+  run<Data = Json>(
+    taskType: string,
+    parameters: object = {},
+    options: SubmitOptions & WaitOptions = {},
+  ): Promise<Task<Data>> {
+    return this.#connection.run("/tasks", { ...options, title: options.title ?? taskType, taskType, parameters });
+  }
+
+  /** The caller's conversation with this key, or that of a team or another user. Its first message creates it. */
+  conversation(agent: string, key: string, owner: Owner = {}): Conversation {
+    return new Conversation(this.#connection, agent, key, owner);
+  }
+
+  async get<Data = Json>(taskId: string): Promise<Task<Data>> {
+    return this.#connection.task("GET", taskPath(taskId) + strongQuery());
+  }
+
+  /** Returns the finished task, whatever its status. */
+  wait<Data = Json>(taskId: string, options: WaitOptions = {}): Promise<Task<Data>> {
+    return this.#connection.wait(taskId, options);
+  }
+
+  cancel(taskId: string, options: { reason?: string } = {}): Promise<Task> {
+    return this.#control(taskId, "cancel", options);
+  }
+
+  /** `budgetUsd` replaces the amount of a request for a higher budget. */
+  approve(taskId: string, options: DecisionOptions & { budgetUsd?: number } = {}): Promise<Task> {
+    return this.#control(taskId, "approve", options);
+  }
+
+  reject(taskId: string, options: DecisionOptions = {}): Promise<Task> {
+    return this.#control(taskId, "reject", options);
+  }
+
+  /** Continues a failed task or a dead letter from its checkpoints, with the same idempotency keys. */
+  resume(taskId: string, { fromCheckpoint, ...options }: ResumeOptions = {}): Promise<Task> {
+    return this.#control(taskId, "resume", { from: fromCheckpoint, ...options });
+  }
+
+  /** Moves a waiting task after a dry replay. `force` skips that, and `dryRun` only returns its outcome. */
+  async move(
+    taskId: string,
+    version: string,
+    options: { step?: string; force?: boolean; dryRun?: boolean } = {},
+  ): Promise<Json> {
+    const body = bodyOf({ version, ...options });
+    return this.#connection.call("POST", `${taskPath(taskId)}/move`, { body, timeoutSeconds: MOVE_SECONDS });
+  }
+
+  /** All that an unfinished or failed task has stored, unredacted, for `replay` in `amas/testing`. */
+  async export(taskId: string): Promise<Json> {
+    return this.#connection.read(`${taskPath(taskId)}/export`);
+  }
+
+  /** What a worker's agent has returned. A plan of several steps needs `step`. */
+  async data<Data = Json>(taskId: string, options: { step?: string } = {}): Promise<Data> {
+    return this.#connection.read(`${taskPath(taskId)}/data${strongQuery(options)}`);
+  }
+
+  /** The entries of the task's journal, oldest first. The `prompt` of a model call has its messages in place. */
+  async journal(taskId: string, options: { kinds?: readonly string[] } = {}): Promise<Json[]> {
+    const kind = String(options.kinds ?? "") || undefined;
+    const entries: Json[] = [];
+    let cursor: string | undefined;
+    do {
+      const page = await this.#connection.read(`${taskPath(taskId)}/journal${strongQuery({ kind, cursor })}`);
+      for (const entry of page.entries) {
+        entry.prompt &&= entry.prompt.map((id: string) => page.messages[id] ?? null);
+        entries.push(entry);
+      }
+      cursor = page.next_cursor;
+    } while (cursor);
+    return entries;
+  }
+
+  /** Yields the task's events from its first to its last. A broken stream resumes where it stopped. */
+  async *events(taskId: string, { signal }: { signal?: AbortSignal } = {}): AsyncGenerator<Json> {
+    const path = `${taskPath(taskId)}/events${strongQuery()}`;
+    const headers: Record<string, string> = {};
+    let last = "";
+    while (true) {
+      const response = await this.#connection.listen(path, { headers, timeoutSeconds: EVENTS_IDLE_SECONDS, signal });
+      if (response.status === 204) return;
+      for await (const { id, data } of readEvents(response)) {
+        if (id) headers["last-event-id"] = id;
+        last = data.event ?? last;
+        if (data.event) yield data;
+      }
+      if (/^task_(completed|failed|cancelled)$/.test(last)) return;
+      await sleep(SHORTEST_POLL_SECONDS, signal);
+    }
+  }
+
+  /** What the task's agents emit, until the task finishes. It reconnects by itself. */
+  stream(taskId: string, { offset, signal }: { offset?: number; signal?: AbortSignal } = {}): Stream {
+    const path = `${taskPath(taskId)}/stream`;
+    return new Stream((from) => this.#connection.listen(path + strongQuery({ from }), { signal }), offset);
+  }
+
+  /** Adds a message to the task's mailbox once, however often the request is repeated. */
+  async send(
+    taskId: string,
+    topic: string,
+    value: unknown = null,
+    options: { idempotencyKey?: string } = {},
+  ): Promise<void> {
+    await this.#connection.call("POST", `${taskPath(taskId)}/messages`, once({ topic, value, ...options }));
+  }
+
+  /** Uploads bytes or the file at a path, and returns `upload:ID` for a task's `target`. */
+  async upload(source: string | Uint8Array, options: { name?: string } = {}): Promise<string> {
+    const name = options.name ?? (typeof source === "string" && basename(source));
+    if (!name) throw new TypeError("an upload of bytes needs a name, such as sales.csv");
+    const upload = await this.#connection.call("POST", `/uploads${query({ name })}`, {
+      body: (typeof source === "string" ? await readFile(source) : source) as Uint8Array,
+      headers: { "content-type": "application/octet-stream" },
+      timeoutSeconds: TRANSFER_SECONDS,
+    });
+    return `upload:${upload.upload_id}`;
+  }
+
+  async #control(taskId: string, action: string, fields: object): Promise<Task> {
+    return this.#connection.task("POST", `${taskPath(taskId)}/${action}`, once(fields));
+  }
+}

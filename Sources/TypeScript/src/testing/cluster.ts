@@ -1,0 +1,161 @@
+import { randomUUID } from "node:crypto";
+import { type Json, parse, stringify } from "../values/json.ts";
+import type { MemoryConversation } from "./conversation.ts";
+import { MemoryTask, type Status } from "./task.ts";
+
+const DEFAULT_ATTEMPTS = 3;
+
+/** A value as it is after a request, sharing nothing with the original. */
+export function copy(value: unknown): Json {
+  return parse(stringify(value));
+}
+
+/** Keeps tasks in memory, on a simulated clock in milliseconds. It retries without a backoff. */
+export class MemoryCluster {
+  now = Date.now();
+  readonly tasks: MemoryTask[] = [];
+  readonly queue = new Set<MemoryTask>();
+  readonly leases = new Map<string, MemoryTask>();
+  readonly agents: ReadonlyMap<string, { definition: Json }>;
+  /** Called after every change that can end a wait or a lease. */
+  readonly listeners = new Set<() => void>();
+  #finished = 0;
+
+  constructor(agents: ReadonlyMap<string, { definition: Json }>) {
+    this.agents = agents;
+  }
+
+  submit(agent: string, fields: Json, conversation?: MemoryConversation): MemoryTask {
+    const task = new MemoryTask(agent, copy(fields));
+    task.conversation = conversation;
+    conversation?.turns.push(task);
+    this.tasks.push(task);
+    this.#startDeadline(task);
+    if (!conversation || conversation.current === task) this.move(task, "queued");
+    return task;
+  }
+
+  /** Returns the job. */
+  claim(task: MemoryTask, version: string | undefined): Json {
+    this.move(task, "running");
+    task.claims++;
+    task.lease = randomUUID();
+    task.stream.discardUnfinished((name) => task.isStored(name));
+    task.unusedResponses = [...(task.exported?.model_responses ?? [])];
+    this.leases.set(task.lease, task);
+    return copy(task.job(this.agents.get(task.agent)?.definition, version));
+  }
+
+  complete(task: MemoryTask, request: Json): void {
+    task.completion = request;
+    if ("result" in request) {
+      task.conversation?.commit(request.conversation);
+      this.finish(task, "completed");
+    } else if (request.error) {
+      this.#fail(task, request.error);
+    } else if (request.wait) {
+      task.awaited = request.wait;
+      task.failures = 0;
+      for (const [name, wait] of task.waits) if (!task.awaited.includes(name)) delete wait.approval;
+      this.move(task, "waiting");
+      this.review(task);
+    } else {
+      task.replay ??= request.replay;
+      this.move(task, request.replay ? "replayed" : "queued");
+    }
+  }
+
+  #fail(task: MemoryTask, { message, retry = true, diverged, forget = [] }: Json): void {
+    for (const name of diverged ? [] : forget) {
+      if (task.checkpoints.get(name)?.error) task.discard(task.checkpoints.get(name));
+    }
+    task.failures++;
+    task.hasFailed = true;
+    if (retry && !diverged && task.failures < (task.fields.max_attempts ?? DEFAULT_ATTEMPTS)) this.move(task, "queued");
+    else this.finish(task, task.isCancelling ? "cancelled" : "failed", message);
+  }
+
+  cancel(task: MemoryTask): void {
+    if (!task.finishedSequence && !task.isCancelling) {
+      const grace = task.claims > 0 ? this.agents.get(task.agent)?.definition.cancel_grace_seconds : 0;
+      task.graceDeadline = this.now + (grace ?? 0) * 1_000;
+      this.review(task);
+    }
+    for (const child of task.children.values()) if (!child.isDetached) this.cancel(child);
+  }
+
+  resume(task: MemoryTask): void {
+    task.error = null;
+    task.instructions = undefined;
+    task.failures = 0;
+    task.finishedSequence = 0;
+    this.#startDeadline(task);
+    this.move(task, "queued");
+  }
+
+  nextDeadline(): number {
+    return this.tasks
+      .filter((task) => !task.finishedSequence)
+      .flatMap((task) => [
+        task.graceDeadline,
+        task.cancelDeadline,
+        ...[...task.waits.values()].map((wait) => wait.deadline),
+      ])
+      .reduce((next, moment) => (moment > this.now ? Math.min(next, moment) : next), Infinity);
+  }
+
+  advanceTo(moment: number): void {
+    this.now = Math.max(this.now, moment);
+    for (const task of this.tasks) this.review(task);
+  }
+
+  /** Acts on a message, a decision, the end of a child, a cancellation or the time. */
+  review(task: MemoryTask): void {
+    if (task.finishedSequence) return;
+    const isWoken = task.status === "waiting" && task.awaited.some((name) => task.isReady(name, this.now));
+    if (task.graceDeadline <= this.now) this.finish(task, "cancelled", "the task was cancelled");
+    else if (task.cancelDeadline <= this.now && !task.isCancelling) this.cancel(task);
+    else if (isWoken) this.move(task, "queued");
+    else this.notify();
+  }
+
+  finish(task: MemoryTask, status: Status, error: string | null = null): void {
+    task.error = error;
+    task.finishedSequence = ++this.#finished;
+    for (const wait of task.waits.values()) delete wait.approval;
+    this.move(task, status);
+    if (task.conversation?.current?.status === "held") this.move(task.conversation.current, "queued");
+    if (task.parent) this.review(task.parent);
+  }
+
+  /** Also ends the task's lease. */
+  move(task: MemoryTask, status: Status): void {
+    this.leases.delete(task.lease);
+    task.status = status;
+    if (status === "queued") this.queue.add(task);
+    else this.queue.delete(task);
+    this.notify();
+  }
+
+  notify(): void {
+    for (const listener of this.listeners) listener();
+  }
+
+  /** Returns true after a change that meets the condition, or false after this many real milliseconds. */
+  change(milliseconds: number, condition: () => boolean = () => true): Promise<boolean> {
+    return new Promise((resolve) => {
+      const end = (isMet: boolean): void => {
+        clearTimeout(timer);
+        this.listeners.delete(listener);
+        resolve(isMet);
+      };
+      const listener = (): unknown => condition() && end(true);
+      const timer = setTimeout(end, milliseconds, false).unref();
+      this.listeners.add(listener);
+    });
+  }
+
+  #startDeadline(task: MemoryTask): void {
+    if (task.fields.on_deadline === "cancel") task.cancelDeadline = this.now + task.fields.deadline_seconds * 1_000;
+  }
+}

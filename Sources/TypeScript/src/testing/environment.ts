@@ -1,0 +1,150 @@
+import type { SubmitOptions } from "../client/client.ts";
+import type { TurnOptions } from "../client/conversation.ts";
+import { conversationPath } from "../client/requests.ts";
+import { APIError } from "../errors.ts";
+import { type Json, snakeCased } from "../values/json.ts";
+import type { Action } from "../worker/context.ts";
+import type { Agent, AgentOptions } from "../worker/definitions.ts";
+import { checkOptions } from "../worker/operations.ts";
+import { Worker } from "../worker/worker.ts";
+import { copy } from "./cluster.ts";
+import { MemoryConversation } from "./conversation.ts";
+import { Driver, type EnvironmentOptions, ReplayError } from "./driver.ts";
+import { readStep, restore } from "./export.ts";
+import { Run } from "./run.ts";
+
+/** Runs the agents of workers against a cluster in memory. Every action returns when all tasks have finished or wait. */
+export class Environment {
+  readonly #agents: Map<string, Agent>;
+  readonly #conversations = new Map<string, MemoryConversation>();
+  readonly #driver: Driver;
+  readonly #start: number;
+
+  constructor(workers: Worker | readonly Worker[] = [], options: EnvironmentOptions = {}) {
+    checkOptions("Environment", options, ["interrupt", "approveAll", "timeout", "version", "modelsUrl"]);
+    if (![undefined, false, true, "end"].includes(options.interrupt))
+      throw new TypeError('interrupt must be true, false or "end"');
+    const all = [workers].flat().map((worker) => worker.settings);
+    if (!all.every(Boolean)) throw new TypeError("an environment takes workers; register a function with env.add");
+    this.#agents = new Map(all.flatMap((each) => [...each.agents]));
+    const settings = {
+      ...(all[0] ?? new Worker("test").settings),
+      agents: this.#agents,
+      errors: all.flatMap((each) => each.errors),
+      version: options.version ?? all.find((each) => each.version)?.version,
+      idleSeconds: options.interrupt === "end" ? Infinity : 0,
+      isQuiet: true,
+    };
+    this.#driver = new Driver(settings, options);
+    this.#start = this.#driver.cluster.now;
+  }
+
+  /** The simulated seconds since the environment was created. */
+  get elapsed(): number {
+    return (this.#driver.cluster.now - this.#start) / 1_000;
+  }
+
+  /** Registers or replaces an agent, also a built-in one that children use. A replaced one keeps its other options. */
+  add<Parameters = Json>(id: string, run: Action<unknown, Parameters>, options: AgentOptions = {}): this {
+    if (typeof run !== "function") throw new TypeError("add an agent as env.add(id, function, options)");
+    const definition = { ...this.#agents.get(id)?.definition, ...snakeCased(options), agent_id: id };
+    this.#agents.set(id, { run, definition });
+    return this;
+  }
+
+  async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Run> {
+    if (this.#hasTurns(taskType)) throw new Error(`the agent ${taskType} takes only messages; use env.conversation`);
+    const task = this.#driver.cluster.submit(taskType, { ...snakeCased(options), parameters });
+    await this.#driver.settle();
+    return new Run(this.#driver, task);
+  }
+
+  conversation(agent: string, key: string): Conversation {
+    if (!this.#hasTurns(agent)) throw new Error(`the agent ${agent} needs the option conversation: true`);
+    const path = conversationPath(agent, key);
+    const stored = this.#conversations.get(path) ?? new MemoryConversation(agent, key);
+    this.#conversations.set(path, stored);
+    return new Conversation(this.#driver, stored);
+  }
+
+  /**
+   * Runs a dry replay of a file from `amas task export`, or of the value of `client.export`. Throws `ReplayError` if
+   * the agent diverges or fails. `run.resume` then continues the task in this environment.
+   */
+  async replay(exported: string | URL | object, options: { step?: string } = {}): Promise<Run> {
+    const step = readStep(exported, options.step);
+    if (this.#hasTurns(step.job.agent)) throw new Error("the turn of a conversation cannot be replayed from an export");
+    const task = restore(this.#driver.cluster, step);
+    await this.#driver.settle();
+    if (task.replay?.outcome === "matches") return new Run(this.#driver, task);
+    throw new ReplayError(`${task.agent} cannot replay ${task.id}: ${task.replay?.message}`);
+  }
+
+  /** Lets simulated time pass. */
+  async advance(seconds: number): Promise<void> {
+    if (!Number.isFinite(seconds) || seconds < 0) throw new RangeError(`${seconds} is not a number of seconds`);
+    await this.#driver.skip(this.#driver.cluster.now + Math.ceil(seconds * 1_000));
+  }
+
+  /** Ends the attempts that are in memory. An open environment does not keep the process alive. */
+  async close(): Promise<void> {
+    this.#driver.close(new Error("the environment is closed"));
+  }
+
+  #hasTurns(id: string): boolean {
+    const agent = this.#agents.get(id);
+    if (!agent) throw new Error(`the test has no agent ${id}; it has ${[...this.#agents.keys()].join(", ") || "none"}`);
+    return Boolean(agent.definition.conversation);
+  }
+}
+
+/** One conversation of an `Environment`, with the methods of the client's. `user` becomes `ctx.sender`. */
+export class Conversation {
+  readonly #driver: Driver;
+  readonly #stored: MemoryConversation;
+
+  /** @internal */
+  constructor(driver: Driver, stored: MemoryConversation) {
+    this.#driver = driver;
+    this.#stored = stored;
+  }
+
+  async send(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Run> {
+    const { ifBusy = "queue", user = "test", idempotencyKey } = options;
+    const { agent, current, turns } = this.#stored;
+    if (!["queue", "reject", "interrupt"].includes(ifBusy))
+      throw new TypeError("ifBusy must be queue, reject or interrupt");
+    const earlier = idempotencyKey && turns.find((task) => task.fields.idempotency_key === idempotencyKey);
+    if (earlier) return new Run(this.#driver, earlier);
+    if (current && ifBusy === "reject") {
+      throw new APIError(409, { type: "conflict", detail: "the conversation has an unfinished turn" });
+    }
+    const task = this.#driver.cluster.submit(agent, { ...snakeCased(options), value, sender: user }, this.#stored);
+    if (current && ifBusy === "interrupt") this.#driver.cluster.cancel(current);
+    await this.#driver.settle();
+    return new Run(this.#driver, task);
+  }
+
+  async ask<Data = Json>(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Data> {
+    return (await this.send(value, options)).result();
+  }
+
+  async state(): Promise<Json> {
+    return copy(this.#stored.state ?? {});
+  }
+
+  async history(last = Infinity): Promise<Json[]> {
+    return last > 0 ? copy(this.#stored.history.slice(-last)) : [];
+  }
+
+  async delete(): Promise<void> {
+    const { cluster } = this.#driver;
+    this.#stored.turns = [];
+    this.#stored.commit({ state: null, replace: true });
+    const unfinished = cluster.tasks.filter(
+      (task) => task.root.conversation === this.#stored && !task.finishedSequence,
+    );
+    for (const task of unfinished) cluster.finish(task, "cancelled", "the conversation was deleted");
+    await this.#driver.settle();
+  }
+}

@@ -1,0 +1,168 @@
+import { isDeepStrictEqual } from "node:util";
+import { TaskFailed } from "../client/connection.ts";
+import type { Json } from "../values/json.ts";
+import { taskOf } from "../values/task.ts";
+import { copy } from "./cluster.ts";
+import type { Driver } from "./driver.ts";
+import type { MemoryTask, Wait } from "./task.ts";
+
+export interface ApprovalRequest {
+  name: string;
+  subject: string;
+  details: Json;
+}
+
+interface Decision {
+  /** One of `approvals`, or its name. It is needed if several are open. */
+  request?: ApprovalRequest | string;
+  reason?: string;
+  user?: string;
+}
+
+/** One task of an `Environment`. */
+export class Run {
+  readonly id: string;
+  readonly taskType: string;
+  readonly parameters: Json;
+  readonly #driver: Driver;
+  readonly #task: MemoryTask;
+
+  /** @internal */
+  constructor(driver: Driver, task: MemoryTask) {
+    this.id = task.id;
+    this.taskType = task.agent;
+    this.parameters = copy(task.fields.parameters ?? {});
+    this.#driver = driver;
+    this.#task = task;
+  }
+
+  get status(): "waiting" | "waiting_approval" | "replayed" | "completed" | "failed" | "cancelled" {
+    const { status } = this.#task;
+    if (this.approval) return "waiting_approval";
+    return status === "held" || status === "queued" || status === "running" ? "waiting" : status;
+  }
+
+  get error(): string | null {
+    return this.#task.error;
+  }
+
+  /** After `env.replay`: how much it has checked. */
+  get replaySummary(): string | undefined {
+    return this.#task.replay?.message;
+  }
+
+  /** How often the agent has run from its first line. */
+  get attempts(): number {
+    return this.#task.claims;
+  }
+
+  /** The JSON of the stored values, by name. */
+  get checkpoints(): Record<string, Json> {
+    return Object.fromEntries(this.#task.values().map(({ name, value }) => [name, copy(value)]));
+  }
+
+  /** The values of its stream, without those that a later attempt has discarded. */
+  get emitted(): Json[] {
+    return this.#task.stream.values();
+  }
+
+  get children(): Run[] {
+    return [...this.#task.children.values()].map((child) => new Run(this.#driver, child));
+  }
+
+  /** The first request that awaits a decision. */
+  get approval(): ApprovalRequest | undefined {
+    return this.approvals[0];
+  }
+
+  get approvals(): ApprovalRequest[] {
+    return this.#undecided().map(requestOf);
+  }
+
+  /** The received messages, and then the unread ones. */
+  get messages(): { topic: string; value: Json }[] {
+    return this.#task.messages().map(({ topic, value }) => ({ topic, value }));
+  }
+
+  async send(topic: string, value?: unknown, { user = "test" } = {}): Promise<void> {
+    const { cluster } = this.#driver;
+    if (this.#task.finishedSequence) throw this.#wrongState("get a message");
+    const message = { kind: "message", topic, value: copy(value), sent_by: user };
+    this.#task.mailbox.push({ message, sentAt: cluster.now });
+    cluster.review(this.#task);
+    await this.#driver.settle();
+  }
+
+  /** Takes the options of a decision, or only its request. */
+  approve(decision: Decision | ApprovalRequest | string = {}): Promise<void> {
+    return this.#decide(decision, true);
+  }
+
+  reject(decision: Decision | ApprovalRequest | string = {}): Promise<void> {
+    return this.#decide(decision, false);
+  }
+
+  async cancel(): Promise<void> {
+    this.#driver.cluster.cancel(this.#task);
+    await this.#driver.settle();
+  }
+
+  /** Continues a failed or replayed task from its checkpoints, without these positions of `messages`. */
+  async resume({ dropMessages }: { dropMessages?: readonly number[] } = {}): Promise<void> {
+    const task = this.#task;
+    if (task.status !== "failed" && task.status !== "replayed") throw this.#wrongState("be resumed");
+    if (task.conversation && task.conversation.turns.at(-1) !== task) {
+      throw new Error(`${task.agent} cannot be resumed: its conversation has a later turn`);
+    }
+    if (dropMessages) task.dropMessages(dropMessages);
+    this.#driver.cluster.resume(task);
+    await this.#driver.settle();
+  }
+
+  /** Skips time until the task has finished, and returns its data. Throws `TaskFailed` unless it completes. */
+  async result<Data = Json>(): Promise<Data> {
+    const task = this.#task;
+    await this.#driver.skip(Infinity, task);
+    if (task.status === "completed") return copy(task.completion.result);
+    if (task.finishedSequence)
+      throw new TaskFailed(taskOf(task.document()), { cause: task.completion.error?.traceback });
+    const waits = this.#driver.cluster.tasks.filter((each) => !each.finishedSequence).map(describeWait);
+    throw new Error(`${task.agent} cannot finish: ${[...new Set(waits)].join("; ")}`);
+  }
+
+  #undecided(): Wait[] {
+    const { now } = this.#driver.cluster;
+    return [...this.#task.waits.values()].filter((wait) => wait.approval && !this.#task.outcomeOf(wait, now));
+  }
+
+  async #decide(given: Decision | ApprovalRequest | string, approved: boolean): Promise<void> {
+    const decision = typeof given === "string" || "name" in given ? { request: given } : given;
+    const { request, reason = "", user = "test" }: Decision = decision;
+    if (!this.approval) throw this.#wrongState("be approved or rejected");
+    const [wait, ...others] = this.#undecided().filter(
+      (each) => !request || request === each.approval.name || isDeepStrictEqual(request, requestOf(each)),
+    );
+    if (!wait || others.some((other) => !isDeepStrictEqual(other.approval, wait.approval))) {
+      throw new Error(`request must select one of run.approvals: ${this.approvals.map(({ name }) => name).join(", ")}`);
+    }
+    wait.decision = { kind: "approval", approved, decided_by: user, reason };
+    this.#driver.cluster.review(this.#task);
+    await this.#driver.settle();
+  }
+
+  #wrongState(action: string): Error {
+    return new Error(
+      `${this.taskType} cannot ${action}: its status is ${this.status}${this.error ? ` (${this.error})` : ""}`,
+    );
+  }
+}
+
+function requestOf({ approval: { name, subject, details } }: Wait): ApprovalRequest {
+  return { name, subject, details };
+}
+
+function describeWait(task: MemoryTask): string {
+  if (task.status === "held") return `${task.agent} waits for an earlier turn`;
+  if (task.status === "replayed") return `${task.agent} has had its dry replay, and waits for resume()`;
+  return `${task.agent} waits in ${[...task.waits.keys()].filter((name) => !task.isStored(name)).join(", ")}`;
+}

@@ -1,0 +1,195 @@
+/** What the cluster in memory knows about one task. Its `Json` values have the form of the worker protocol. */
+
+import { randomUUID } from "node:crypto";
+import type { Json } from "../values/json.ts";
+import type { MemoryConversation } from "./conversation.ts";
+import { MemoryStream } from "./stream.ts";
+
+/** A turn is `held` until the earlier ones have finished. */
+export type Status = "held" | "queued" | "running" | "waiting" | "replayed" | "completed" | "failed" | "cancelled";
+
+export interface Wait {
+  topics: string[];
+  children: MemoryTask[];
+  needsAll: boolean;
+  deadline: number;
+  /** The request, unless it is withdrawn. */
+  approval?: Json;
+  decision?: Json;
+}
+
+export class MemoryTask {
+  id = `task_${randomUUID().replaceAll("-", "")}`;
+  readonly agent: string;
+  /** The body of `POST /api/v1/tasks`. */
+  readonly fields: Json;
+  status: Status = "held";
+  parent: MemoryTask | undefined;
+  isDetached = false;
+  conversation: MemoryConversation | undefined;
+  readonly children = new Map<string, MemoryTask>();
+  readonly checkpoints = new Map<string, Json>();
+  readonly waits = new Map<string, Wait>();
+  readonly stream = new MemoryStream();
+  mailbox: { message: Json; sentAt: number }[] = [];
+  /** The waits that end its suspension. */
+  awaited: string[] = [];
+  lease = "";
+  claims = 0;
+  /** Since its last suspension or message. */
+  failures = 0;
+  hasFailed = false;
+  lastSequence = 0;
+  /** Orders the ends of tasks. It is 0 for an unfinished one. */
+  finishedSequence = 0;
+  graceDeadline = Infinity;
+  cancelDeadline = Infinity;
+  /** The body of the last `complete`. */
+  completion: Json = {};
+  error: string | null = null;
+  /** The prompt and the model of its first claim. */
+  instructions: Json;
+  /** The step of an export, whose first claim is a dry replay with the outcome `replay`. */
+  exported: Json;
+  replay: Json;
+  /** The exported model responses that this attempt has not had. */
+  unusedResponses: Json[] = [];
+
+  constructor(agent: string, fields: Json) {
+    this.agent = agent;
+    this.fields = fields;
+  }
+
+  get isCancelling(): boolean {
+    return this.graceDeadline < Infinity;
+  }
+
+  get isDry(): boolean {
+    return Boolean(this.exported) && !this.replay;
+  }
+
+  get root(): MemoryTask {
+    return this.parent?.root ?? this;
+  }
+
+  get depth(): number {
+    return this.parent ? this.parent.depth + 1 : 0;
+  }
+
+  /** Reserving a name and filling it each take a new sequence number. */
+  store({ name, call = null }: Json, content: Json): void {
+    this.checkpoints.set(name, { name, call, sequence: ++this.lastSequence, ...content });
+    // After an error a wait keeps its timeout, in case that a later attempt forgets the error.
+    if ("value" in content) this.waits.delete(name);
+    else delete this.waits.get(name)?.approval;
+  }
+
+  /** A call that the worker can recognise keeps its name and its sequence number. */
+  discard({ name, call, sequence }: Json, flags: object = {}): void {
+    if (call) this.checkpoints.set(name, { name, call, sequence, pending: true, ...flags });
+    else this.checkpoints.delete(name);
+  }
+
+  isStored(name: string): boolean {
+    return this.checkpoints.has(name) && !this.checkpoints.get(name).pending;
+  }
+
+  /** The checkpoints that have a value, in the order of storing. */
+  values(): Json[] {
+    return [...this.checkpoints.values()].filter((entry) => "value" in entry).sort((a, b) => a.sequence - b.sequence);
+  }
+
+  outcomeOf(wait: Wait, now: number): Json {
+    if (this.isCancelling) return { kind: "cancelled" };
+    if (wait.decision) return wait.decision;
+    const mail = this.mailbox.find(
+      ({ message, sentAt }) => wait.topics.includes(message.topic) && sentAt <= wait.deadline,
+    );
+    if (mail) return mail.message;
+    const finished = wait.children.filter((child) => child.finishedSequence);
+    const [first] = finished.sort((a, b) => a.finishedSequence - b.finishedSequence);
+    if (first && !wait.needsAll) return { kind: "children", task_id: first.id };
+    if (first && finished.length === wait.children.length) return { kind: "children" };
+    return wait.deadline <= now ? { kind: "timeout" } : null;
+  }
+
+  isReady(name: string, now: number): boolean {
+    const wait = this.waits.get(name);
+    return !wait || this.isStored(name) || this.outcomeOf(wait, now) !== null;
+  }
+
+  /** The received messages in order, and then the unread ones. */
+  messages(): Json[] {
+    return [...this.#receipts().map((entry) => entry.value), ...this.mailbox.map((mail) => mail.message)];
+  }
+
+  /** Discards the first wait that has received one of these messages, and everything that was stored later. */
+  dropMessages(positions: readonly number[]): void {
+    const messages = this.messages();
+    const unknown = positions.find((position) => !messages[position]);
+    if (unknown !== undefined) throw new RangeError(`${this.agent} has no message at position ${unknown}`);
+    const receipts = this.#receipts();
+    const first = Math.min(...positions, receipts.length);
+    const kept = messages.filter((_, position) => position >= first && !positions.includes(position));
+    this.mailbox = kept.map((message) => ({ message, sentAt: 0 }));
+    for (const entry of this.checkpoints.values()) {
+      if (entry.sequence >= (receipts[first]?.sequence ?? Infinity))
+        this.discard(entry, { discarded: true, follows_dropped_message: true });
+    }
+  }
+
+  #receipts(): Json[] {
+    return this.values().filter(({ value }) => value?.kind === "message" && "sent_by" in value);
+  }
+
+  job(definition: Json, version: string | undefined): Json {
+    this.instructions ??= { prompt: definition.prompt ?? "", model: definition.model ?? "auto" };
+    return {
+      task_id: this.id,
+      parent_id: this.parent?.id ?? null,
+      step: this.agent,
+      agent: this.agent,
+      task_type: this.agent,
+      queue: "test",
+      idempotency_key: this.id,
+      title: this.fields.title ?? this.agent,
+      description: this.fields.description ?? "",
+      target: this.fields.target ?? null,
+      parameters: this.fields.parameters ?? {},
+      inputs: this.fields.inputs ?? {},
+      budget_left_usd: this.fields.budget_usd ?? null,
+      created_by: "test",
+      replay_model_calls: definition.replay_model_calls ?? false,
+      cancel_grace_seconds: definition.cancel_grace_seconds ?? 0,
+      deadline: null,
+      traceparent: null,
+      ...this.instructions,
+      ...this.exported?.job,
+      lease: this.lease,
+      lease_seconds: 3,
+      attempt: this.claims,
+      version: version ?? null,
+      cancelling: this.isCancelling,
+      conversation: this.conversation?.opening(this) ?? null,
+      has_checkpoints: this.checkpoints.size > 0,
+      deferred: false,
+      dry_replay: this.isDry,
+      features: ["divergence", "flush"],
+    };
+  }
+
+  /** The task as a join returns it. */
+  document(): Json {
+    const reason = this.completion.error?.diverged ? "diverged" : this.status;
+    return {
+      task_id: this.id,
+      title: this.fields.title ?? this.agent,
+      task_type: this.agent,
+      status: this.status,
+      result: this.status === "completed" ? { data: this.completion.result } : null,
+      summary: this.completion.summary ?? null,
+      error_details: this.error === null ? null : { reason, message: this.error },
+      cost_usd: 0,
+    };
+  }
+}

@@ -1,0 +1,225 @@
+/** Serves the worker protocol from a cluster in memory. */
+
+import { APIError } from "../errors.ts";
+import type { CallOptions, ModelRequest, Transport } from "../transport/transport.ts";
+import { type Json, parse } from "../values/json.ts";
+import { copy, type MemoryCluster } from "./cluster.ts";
+import type { MemoryConversation } from "./conversation.ts";
+import { takeResponse } from "./export.ts";
+import type { MemoryTask, Wait } from "./task.ts";
+
+const POLL_MILLISECONDS = 1_000;
+const LONGEST_WAIT_MILLISECONDS = 366 * 86_400_000;
+const MOST_ANCESTORS = 16;
+/** `fetch` refuses the discard port, so a model call fails at once. */
+const NO_MODELS_URL = "http://127.0.0.1:9";
+
+export class MemoryTransport implements Transport {
+  readonly url: string;
+  /** These may end the task's lease. */
+  afterStoring?: (task: MemoryTask, name: string) => void;
+  beforeCompleting?: (task: MemoryTask, request: Json) => void;
+  readonly #cluster: MemoryCluster;
+  readonly #approvesAll: boolean;
+  readonly #routes: Record<string, (task: MemoryTask, request: Json) => unknown> = {
+    checkpoint: (task, request) => this.#checkpoint(task, request),
+    checkpoints: (task) => ({ checkpoints: task.checkpoints.values(), next_cursor: null }),
+    value: (task, { name }) => task.checkpoints.get(name)?.value,
+    wait: (task, request) => this.#wait(task, request),
+    join: (task, request) => this.#join(task, request),
+    spawn: (task, request) => this.#spawn(task, request),
+    send: (task, request) => this.#send(task, request),
+    emit: (task, { writes }) => ({ accepted: writes.map((write: Json) => task.stream.write(write)) }),
+    history: (task, request) => task.conversation?.page(request),
+    log: () => null,
+    complete: (task, request) => {
+      this.beforeCompleting?.(task, request);
+      this.#cluster.complete(this.#leased(request.lease), request);
+    },
+  };
+
+  constructor(cluster: MemoryCluster, approvesAll = false, modelsUrl = NO_MODELS_URL) {
+    this.url = modelsUrl.replace(/\/$/, "");
+    this.#cluster = cluster;
+    this.#approvesAll = approvesAll;
+  }
+
+  async call(_method: string, path: string, options: CallOptions = {}): Promise<Json> {
+    const route = path.slice("/work/".length);
+    const request = parse(String(options.body));
+    const isOver = (): boolean =>
+      this.#cluster.leases.get(request.lease)?.isReady(request.name, this.#cluster.now) ?? true;
+    if (options.headers?.prefer && !isOver()) await this.#cluster.change(POLL_MILLISECONDS, isOver);
+    // As over a network, the response to a completion comes before the errors of the lease's other calls.
+    if (route === "wait") await new Promise(setImmediate);
+    options.signal?.throwIfAborted();
+    if (route === "heartbeat") return this.#heartbeat(request.leases);
+    return route === "flush" ? this.#flush(request.operations) : this.#serve(route, request);
+  }
+
+  async stream(_method: string, path: string): Promise<Response> {
+    throw invalid(`amas/testing does not serve ${path}`);
+  }
+
+  async callModel(request: ModelRequest): Promise<Response> {
+    const { method, headers, body, signal } = request;
+    const task = this.#cluster.leases.get(headers.authorization?.split(" ")[1] ?? "");
+    if (!task) return modelError(401, "unauthenticated", "the key is not the ctx.apiKey of a running step");
+    const stored = task.exported && takeResponse(task.unusedResponses, request);
+    if (stored) return stored;
+    if (task.isDry) return modelError(409, "dry_replay", "a dry replay makes no new model call");
+    if (this.url === NO_MODELS_URL) return modelError(404, "not_found", "the test has no model; pass modelsUrl");
+    return fetch(this.url + request.path, {
+      method,
+      headers,
+      body: body.length > 0 ? (body as BodyInit) : null,
+      signal,
+    });
+  }
+
+  redact(text: string): string {
+    return text;
+  }
+
+  #serve(route: string, request: Json): Json {
+    const serve = this.#routes[route];
+    if (!serve) throw invalid(`amas/testing does not serve ${route}`);
+    const task = this.#leased(request.lease ?? request.writes[0].lease);
+    if (task.isDry && !["checkpoints", "value", "complete"].includes(route)) {
+      throw new APIError(409, { type: "dry_replay", detail: "a dry replay can only read" });
+    }
+    return copy(serve(task, request));
+  }
+
+  #flush(operations: Record<string, Json>[]): Json {
+    const failed = new Set<string>();
+    const results = operations.flatMap(Object.entries).map(([route, request]) => {
+      const lease = request.lease ?? request.writes[0].lease;
+      try {
+        return failed.has(lease) ? { status: 424, body: {} } : { status: 200, body: this.#serve(route, request) };
+      } catch (error) {
+        if (!(error instanceof APIError)) throw error;
+        failed.add(lease);
+        return { status: error.status, body: error.problem };
+      }
+    });
+    return { results };
+  }
+
+  #heartbeat(leases: Json[]): Json {
+    const tasks = leases.map(({ lease }) => this.#cluster.leases.get(lease));
+    const errors = tasks.flatMap((task, index) => (task ? [] : { field: `leases[${index}]`, message: "it has ended" }));
+    if (errors.length > 0) throw new APIError(409, { type: "stale_lease", errors });
+    return { cancelling: tasks.flatMap((task, index) => (task?.isCancelling ? index : [])) };
+  }
+
+  #leased(lease: string): MemoryTask {
+    const task = this.#cluster.leases.get(lease);
+    if (!task) throw new APIError(409, { type: "stale_lease", detail: "the lease has ended" });
+    return task;
+  }
+
+  #store(task: MemoryTask, request: Json, content: Json): void {
+    task.store(request, content);
+    this.#cluster.notify();
+    if (!content.pending) this.afterStoring?.(task, request.name);
+    this.#leased(request.lease);
+  }
+
+  #checkpoint(task: MemoryTask, request: Json): Json {
+    const { name, value, error, pending, cancel_child } = request;
+    const content = pending ? { pending } : error ? { error } : { value };
+    const isFree = pending ? !task.checkpoints.has(name) : !task.isStored(name);
+    if (isFree && cancel_child) {
+      // A turn may also cancel the work that earlier turns have started.
+      const other = this.#cluster.tasks.find((each) => each.id === cancel_child && !each.conversation);
+      this.#cluster.cancel(
+        task.conversation && other?.root.conversation === task.conversation ? other : childOf(task, cancel_child),
+      );
+    }
+    if (isFree) this.#store(task, request, content);
+    return { name, value: null, stored: isFree, cancelling: task.isCancelling };
+  }
+
+  #wait(task: MemoryTask, request: Json): Json {
+    const known = task.checkpoints.get(request.name);
+    if (known?.error) throw invalid("name: is taken by a checkpoint that is not a wait");
+    if (known && !known.pending) return { ready: true, value: known.value };
+    const wait = task.waits.get(request.name) ?? this.#register(task, request);
+    wait.approval ??= request.approval;
+    if (wait.approval && this.#approvesAll) {
+      wait.decision = { kind: "approval", approved: true, decided_by: "test", reason: wait.approval.subject };
+    }
+    const value = task.outcomeOf(wait, this.#cluster.now);
+    if (!value || request.take === false) return { ready: Boolean(value), value: null };
+    task.mailbox = task.mailbox.filter(({ message }) => message !== value);
+    if (value.kind === "message") task.failures = 0;
+    this.#store(task, request, { value });
+    return { ready: true, value };
+  }
+
+  #register(task: MemoryTask, request: Json): Wait {
+    const { topics = [], children = [], any, seconds = Infinity, until, approval } = request;
+    const { now } = this.#cluster;
+    const deadline = until ? Date.parse(until) : now + Math.ceil(seconds * 1_000);
+    if (deadline < Infinity && deadline > now + LONGEST_WAIT_MILLISECONDS) throw invalid("a wait can last 366 days");
+    if (deadline === Infinity && !approval && topics.length + children.length === 0)
+      throw invalid("it has no condition");
+    const wait = { topics, children: children.map((id: string) => childOf(task, id)), needsAll: !any, deadline };
+    task.store(request, { pending: true });
+    task.waits.set(request.name, wait);
+    return wait;
+  }
+
+  #join(task: MemoryTask, request: Json): Json {
+    const response = this.#wait(task, { ...request, take: false });
+    if (!response.ready || response.value) return response;
+    const tasks = request.children.map((id: string) => childOf(task, id).document());
+    const value = task.isCancelling ? { kind: "cancelled" } : { kind: "children", tasks };
+    this.#store(task, request, { value });
+    return { ready: true, value };
+  }
+
+  #spawn(task: MemoryTask, request: Json): Json {
+    const type = request.task.task_type;
+    const agent = this.#cluster.agents.get(type);
+    if (!agent) throw invalid(`the test has no agent ${type}; register one with env.add`);
+    if (agent.definition.conversation) throw invalid(`the agent ${type} takes only the messages of conversations`);
+    if (task.isCancelling && !request.detached) throw invalid("a cancelled task can start only detached children");
+    return this.#startChild(task, request);
+  }
+
+  #send(task: MemoryTask, request: Json): Json {
+    const { conversation } = task.root;
+    if (task.conversation || !conversation) throw invalid("only a descendant of a turn can send to the conversation");
+    if (!conversation.turns.includes(task.root)) throw invalid("the conversation was deleted");
+    const turn = { ...request.message, task_type: conversation.agent, sender: `task:${task.id}` };
+    return this.#startChild(task, { ...request, task: turn, detached: true }, conversation);
+  }
+
+  #startChild(task: MemoryTask, request: Json, conversation?: MemoryConversation): Json {
+    if (task.depth >= MOST_ANCESTORS) throw invalid(`a task can have ${MOST_ANCESTORS} ancestors`);
+    if (!task.isStored(request.name)) {
+      const child = this.#cluster.submit(request.task.task_type, request.task, conversation);
+      child.parent = task;
+      child.isDetached = request.detached;
+      task.children.set(child.id, child);
+      this.#store(task, request, { value: { task_id: child.id } });
+    }
+    return task.checkpoints.get(request.name);
+  }
+}
+
+function childOf(task: MemoryTask, id: string): MemoryTask {
+  const child = task.children.get(id);
+  if (!child) throw invalid(`${id} is not a child of this task`);
+  return child;
+}
+
+function invalid(detail: string): APIError {
+  return new APIError(422, { type: "validation", detail });
+}
+
+function modelError(status: number, code: string, message: string): Response {
+  return Response.json({ error: { code, type: code, message } }, { status });
+}

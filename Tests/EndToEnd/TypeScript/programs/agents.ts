@@ -1,0 +1,55 @@
+import { NonRetryableError, Rejected, RetryLater, Worker } from "amas";
+
+export const worker = new Worker("clients", { version: "1", idleSeconds: 0 });
+
+worker.agent("echo", async (ctx) => {
+  if (ctx.parameters.fails && ctx.attempt === 1) throw new NonRetryableError("out of stock");
+  return ctx.parameters.length ? "é ".repeat(ctx.parameters.length / 2) : ctx.parameters;
+});
+
+worker.agent(
+  "order",
+  async (ctx) => {
+    const response = await ctx.fetch(`${ctx.baseUrl}/chat/completions`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${ctx.apiKey}`, "content-type": "application/json" },
+      body: JSON.stringify({ model: ctx.model, stream: true, messages: [{ role: "user", content: 'Say "é"' }] }),
+    });
+    const advice = await response.text();
+    if (!response.ok) throw new NonRetryableError(advice);
+    await ctx.step("quote", () => ctx.emit("quoted, "));
+    const address = await ctx.receive("address");
+    const { reason } = await ctx.approval("ship");
+    await ctx.step("send", () => ctx.emit("sent"));
+    return { address, reason, advice };
+  },
+  { replayModelCalls: true },
+);
+
+worker.agent(
+  "chat",
+  async (ctx) => {
+    ctx.state.last = ctx.message;
+    ctx.history.append(ctx.message);
+    if (ctx.message === "draft") {
+      await ctx.step("write", async () => {
+        ctx.emit(ctx.attempt === 1 ? "A draft. " : "The reply. ");
+        await ctx.receive("go");
+        // The message may come before the suspension, which would discard the draft too.
+        if (ctx.attempt === 1) throw new RetryLater("only a draft", 0);
+      });
+    }
+    if (ctx.message === "refund") {
+      await ctx.step("check", () => ctx.emit("Checked. "));
+      try {
+        await ctx.approval("refund", { subject: "Refund?", details: { cents: 5 }, public: true });
+      } catch (error) {
+        if (error instanceof Rejected) return error.reason;
+        throw error;
+      }
+      await ctx.step("pay", () => ctx.emit("Paid."));
+    }
+    return `re: ${ctx.message}`;
+  },
+  { conversation: true },
+);

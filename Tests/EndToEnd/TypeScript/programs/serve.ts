@@ -1,0 +1,3 @@
+import { worker } from "./agents.ts";
+
+await worker.run();

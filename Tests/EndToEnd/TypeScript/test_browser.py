@@ -1,0 +1,137 @@
+"""amas/browser in Chromium, without a bundler, on a page of another origin than the node's."""
+
+import functools
+import threading
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+
+import amas
+import pytest
+from harness import typescript, unique
+from harness.browser import chromium
+
+OPEN = """async (options) => {
+  const { Conversation } = await import("/dist/browser.js");
+  window.chat = new Conversation({ agent: "chat", token: () => createToken(), ...options });
+  window.follow = ({ id }) => {
+    window.id = id;
+    window.reply = {};
+    window.leaving = new AbortController();
+    window.ending = chat.reply(id, (reply) => { window.reply = reply; }, { signal: leaving.signal });
+  };
+}"""
+
+
+class Visitor:
+    def __init__(self, page, site, node):
+        self.page = page
+        self.site = site
+        self.node = node
+        self.client = amas.Client(node.url, node.key)
+        self.chat = self.client.conversation("chat", unique("visitor/"))
+        self.tokens = 0
+        page.expose_function("createToken", self.create_token)
+
+    def create_token(self):
+        self.tokens += 1
+        return self.chat.token()
+
+    def load(self, **options):
+        self.page.goto(self.site)
+        self.page.evaluate(OPEN, {"url": self.node.url, "key": self.chat.key, **options})
+
+    def run(self, expression):
+        return self.page.evaluate(f"Promise.race([{expression}, new Promise((_, fail) => setTimeout(fail, 60_000))])")
+
+    def sees(self, status, text):
+        self.page.wait_for_function("([a, b]) => reply.status === a && reply.text === b", arg=[status, text])
+
+
+@pytest.fixture(scope="module")
+def browser():
+    with chromium(headless_shell=True) as running:
+        yield running
+
+
+@pytest.fixture
+def visitor(dev_node, browser):
+    handler = functools.partial(SimpleHTTPRequestHandler, directory=typescript.PACKAGE)
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server, browser.new_context() as context:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        yield Visitor(context.new_page(), f"http://127.0.0.1:{server.server_port}", dev_node)
+        server.shutdown()
+
+
+def test_a_reply_goes_on_with_a_new_token_and_drops_its_draft(visitor):
+    visitor.load()
+    visitor.run("chat.send('draft').then(follow)")
+    visitor.sees("running", "A draft. ")
+    visitor.chat.revoke_tokens()
+    visitor.client.send(visitor.run("id"), "go", None)
+    visitor.sees("completed", "The reply. ")
+    assert visitor.tokens == 2
+
+
+def test_a_reloaded_page_has_the_turns_and_decides_the_approval(visitor):
+    visitor.load()
+    assert visitor.run("chat.turns()") == []
+    visitor.chat.ask("private")
+    visitor.run("chat.send('hello').then(() => chat.send('refund'))")
+    visitor.load()
+    turns = visitor.run("chat.turns()")
+    assert [(turn["number"], turn["message"]) for turn in turns] == [(2, "hello"), (3, "refund")]
+    assert visitor.run("chat.turns({ before: 3 }).then(([turn]) => chat.reply(turn.id))")["text"] == "re: hello"
+    visitor.run("chat.turns({ limit: 1 }).then(([turn]) => follow(turn))")
+    visitor.sees("waiting_approval", "Checked. ")
+    assert visitor.run("reply.approvals[0].details") == {"cents": 5}
+    visitor.run("chat.approve(id, reply.approvals[0])")
+    visitor.sees("completed", "Checked. Paid.")
+
+
+@pytest.mark.parametrize(
+    ("action", "outcome"),
+    [
+        ("chat.reject(id, { ...reply.approvals[0], reason: 'no' })", ["completed", "no"]),
+        ("chat.stop(id)", ["cancelled", None]),
+        ("chat.stop()", ["cancelled", None]),
+        ("leaving.abort()", "AbortError"),
+    ],
+)
+def test_the_ends_of_a_reply(visitor, action, outcome):
+    visitor.load()
+    visitor.run("chat.send('refund').then(follow)")
+    visitor.sees("waiting_approval", "Checked. ")
+    visitor.run(action)
+    assert visitor.run("ending.then((reply) => [reply.status, reply.data], (error) => error.name)") == outcome
+
+
+def test_a_message_fails_over_and_is_sent_once(visitor):
+    lossy = f"{visitor.site}/lossy"
+    statuses = []
+
+    def lose_response(route):
+        statuses.append(route.fetch(url=route.request.url.replace(lossy, visitor.node.url)).status)
+        route.abort()
+
+    visitor.page.route(f"{lossy}/**", lose_response)
+    visitor.load(url=[lossy, visitor.node.url])
+    visitor.run("chat.send('hello')")
+    assert (statuses, len(visitor.run("chat.turns()"))) == ([201], 1)
+
+
+def test_a_silent_endpoint_times_out(visitor):
+    visitor.page.clock.install()
+    held = []
+    visitor.page.route("**/silent/**", lambda route: held.append(route))
+    visitor.load(url=f"{visitor.site}/silent", retrySeconds=0)
+    with visitor.page.expect_request("**/silent/**"):
+        visitor.run("void (window.ending = chat.turns().catch(String))")
+    visitor.page.clock.fast_forward(8_000)
+    assert visitor.run("ending").endswith("timed out")
+
+
+def test_a_spent_or_revoked_token_is_an_error(visitor):
+    visitor.load(token=visitor.chat.token(messages=1))
+    visitor.run("chat.send('one')")
+    assert visitor.run("chat.send('two').catch((error) => error.status)") == 429
+    visitor.chat.revoke_tokens()
+    assert visitor.run("chat.turns().catch((error) => error.name)") == "AccessDenied"
