@@ -1,0 +1,75 @@
+"""Runs a scenario with a kill at each of its points, and with lost responses."""
+
+import functools
+import os
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from queues import LEASE_SECONDS, Queue, Worker
+from runs import Point, Run
+from servers import LossyProxy, serving
+
+Scenario = Callable[[Run], None]
+Filter = Callable[[Point], bool]
+
+
+def scenario(*agents: str, sample: Filter | None = None, **settings: object) -> Callable[[Scenario], Callable]:
+    """Turns a function that drives one run into two tests. Without --all, `sample` chooses among the kill points."""
+
+    def decorate(drive: Scenario) -> Callable:
+        @pytest.mark.parametrize("fault", ["kills", "lost_responses"])
+        def test(queue: Queue, fault: str) -> None:
+            start = functools.partial(queue.start, *agents, **settings)
+            if fault == "kills":
+                kill_at_every_point(queue, start, drive, None if os.environ["TEST_ALL"] == "yes" else sample)
+            else:
+                lose_responses(queue, start, drive)
+
+        return test
+
+    return decorate
+
+
+def kill_at_every_point(queue: Queue, start: Callable[..., Worker], drive: Scenario, sample: Filter | None) -> None:
+    """An undisturbed run finds the points. One run is then held at each, so that one kill serves them all."""
+    worker = start(lease_seconds=LEASE_SECONDS)
+    drive(undisturbed := queue.new_run())
+    runs = {point: queue.new_run() for point in filter(sample, undisturbed.points)}
+    assert runs, "the agent has reported nothing"
+    gates = {point: run.hold(*point) for point, run in runs.items()}
+
+    def drive_through_kill(point: Point) -> None:
+        run = runs[point]
+        try:
+            drive(run)
+            held = gates[point].report
+            assert held and not held.has_response, "the run was not held at its point"
+            assert "lost" in run.attempts(held.task_id), "the kill has ended no attempt"
+            assert run.matching(point.kind, point.label)[-1].worker != held.worker, "no replay has reached the point"
+        except Exception as error:
+            error.add_note(f"The failed run is {run}")
+            raise
+
+    with ThreadPoolExecutor(len(runs)) as pool:
+        drivers = [pool.submit(drive_through_kill, point) for point in runs]
+
+        def count_finished() -> int:
+            """Raises the error of a driver."""
+            return len([driver.result() for driver in drivers if driver.done()])
+
+        try:
+            queue.until(lambda: count_finished() or all(gate.report for gate in gates.values()), "all kill points")
+            worker.crash()
+            start()
+            queue.until(lambda: count_finished() == len(drivers), "all runs to finish")
+        finally:
+            queue.close()
+
+
+def lose_responses(queue: Queue, start: Callable[..., Worker], drive: Scenario) -> None:
+    proxy = LossyProxy(queue.cluster.url)
+    start(url=queue.stack.enter_context(serving(proxy)))
+    drive(run := queue.new_run())
+    assert proxy.has_lost
+    assert "lost" not in run.attempts()

@@ -1,0 +1,312 @@
+"""The agents of ../README.md in Python."""
+
+import asyncio
+import contextlib
+import hashlib
+import json
+import logging
+import os
+import sys
+import time
+import urllib.request
+from datetime import UTC, datetime
+from urllib.parse import urlsplit
+
+import amas
+
+SETTINGS = json.loads(os.environ["CONFORMANCE"])
+RECEIVER = urlsplit(SETTINGS["receiver"])
+log = logging.getLogger("conformance")
+log.setLevel(logging.INFO)
+worker = amas.Worker(
+    SETTINGS["queue"], **{name: SETTINGS[name] for name in ("slots", "lease_seconds", "idle_seconds", "grace_seconds")}
+)
+
+
+class Declined(Exception):
+    def __init__(self, code):
+        super().__init__(f"declined: {code}")
+        self.code = code
+
+
+def agent(**definition):
+    def register(function):
+        if function.__name__ in SETTINGS["agents"]:
+            worker.agent(f"{worker.queue}_{function.__name__}", **definition)(function)
+        return function
+
+    return register
+
+
+async def report(ctx, **fields):
+    body = json.dumps({"title": ctx.title, "task_id": ctx.task_id, "attempt": ctx.attempt, **fields})
+    reader, writer = await asyncio.open_connection(RECEIVER.hostname, RECEIVER.port)
+    with contextlib.closing(writer):
+        writer.write(f"POST {RECEIVER.path} HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        return json.loads((await reader.read()).partition(b"\r\n\r\n")[2])
+
+
+async def act(ctx, label):
+    response = await report(ctx, kind="act", label=label, key=ctx.idempotency_key)
+    match response.get("error"):
+        case "declined":
+            raise Declined(response["value"])
+        case "later":
+            raise amas.RetryLater(response["value"], response["seconds"])
+        case "fatal":
+            raise amas.NonRetryableError(response["value"])
+    return response["value"]
+
+
+async def mark(ctx, label, value):
+    await report(ctx, kind="mark", label=label, value=value)
+    return value
+
+
+async def effect(ctx, name, label=None, key=None):
+    label = label or name
+    return await mark(ctx, label, await ctx.astep(amas.Checkpoint(name, key=key), act, ctx, label))
+
+
+@agent()
+async def sequence(ctx):
+    return [await effect(ctx, name, str(index)) for index, name in enumerate(ctx.parameters["names"])]
+
+
+@agent()
+async def keyed(ctx):
+    keys = ctx.parameters["keys"][:: 1 if ctx.attempt % 2 else -1]
+    values = await asyncio.gather(*(effect(ctx, "item", key, key) for key in keys))
+    return dict(zip(keys, values, strict=True))
+
+
+@agent()
+async def chains(ctx):
+    async def chain(number):
+        with ctx.branch(number) if ctx.parameters["branches"] else contextlib.nullcontext():
+            await mark(ctx, f"start {number}", None)
+            return [await effect(ctx, "quote", f"quote {number}"), await effect(ctx, "book", f"book {number}")]
+
+    values = await asyncio.gather(*map(chain, range(12)))
+    await effect(ctx, "last")
+    return values
+
+
+@agent()
+async def race(ctx):
+    runners = [asyncio.create_task(ctx.astep(name, act, ctx, name)) for name in "abc"]
+    finished, _ = await asyncio.wait(runners, return_when=asyncio.FIRST_COMPLETED)
+    winner = await mark(ctx, "winner", finished.pop().result())
+    await mark(ctx, "all", await asyncio.gather(*runners))
+    return winner
+
+
+@agent()
+async def loser(ctx):
+    waits = [asyncio.create_task(ctx.areceive("note")), asyncio.create_task(ctx.adelay(0.2))]
+    _, pending = await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+    for wait in pending:
+        wait.cancel()
+    await effect(ctx, "remind")
+    return await mark(ctx, "note", await ctx.areceive("note"))
+
+
+@agent()
+async def fallback(ctx):
+    try:
+        return await effect(ctx, "card")
+    except Declined as error:
+        await mark(ctx, "card", error.code)
+        return [str(error), await effect(ctx, "bank")]
+
+
+@agent()
+async def beside(ctx):
+    async def work():
+        with ctx.branch("work"):
+            return await effect(ctx, "slow")
+
+    async def ask():
+        with ctx.branch("ask"):
+            return (await ctx.aapproval("go")).reason
+
+    return await asyncio.gather(work(), ask())
+
+
+@agent()
+async def unruly(ctx):
+    async def block():
+        value = await act(ctx, "block")
+        time.sleep(ctx.parameters["seconds"])
+        return value
+
+    async def crash():
+        sys.exit("stray")
+
+    match ctx.parameters["fault"]:
+        case "block":
+            return await ctx.astep("block", block)
+        case "stray":
+            await asyncio.create_task(crash())
+        case "value":
+            await ctx.astep("value", asyncio.sleep, 0, object())
+        case "child":
+            await ctx.aspawn("not_allowed")
+
+
+@agent()
+async def typed(ctx):
+    async def create():
+        await act(ctx, "create")
+        return {"time": datetime(2030, 1, 2, tzinfo=UTC), "integer": 2**63 - 1, "bytes": b"\x00\xff"}
+
+    value = await ctx.astep("create", create)
+    return await mark(ctx, "typed", [value["time"].year, str(value["integer"] - 1), value["bytes"].hex()])
+
+
+@agent()
+async def waits(ctx):
+    await mark(ctx, "delay", await ctx.adelay(ctx.parameters["seconds"]))
+    await mark(ctx, "first", await ctx.areceive("note"))
+    await mark(ctx, "second", await ctx.areceive("note"))
+    await mark(ctx, "silence", await ctx.areceive("right", timeout=0.1))
+    selected = await ctx.aselect(["left", "right"])
+    await mark(ctx, "select", [selected.kind, selected.topic, selected.value])
+    await mark(ctx, "timeout", (await ctx.aselect(["left", "right"], timeout=0.1)).kind)
+
+
+@agent()
+async def approvals(ctx):
+    for cents, timeout in (1, None), (2, None), (3, 0.1):
+        try:
+            approval = await ctx.aapproval("pay", f"Pay {cents}", {"cents": cents}, timeout=timeout)
+            outcome = ["approved", approval.approved_by, approval.reason]
+        except amas.Rejected as rejection:
+            outcome = ["timeout"] if rejection.timed_out else ["rejected", rejection.rejected_by, rejection.reason]
+        await mark(ctx, f"pay {cents}", outcome)
+
+
+@agent()
+async def mailbox(ctx):
+    values = []
+    while (note := await ctx.areceive("note")) != "end":
+        values.append(await effect(ctx, "handle", note))
+    return values
+
+
+@agent()
+async def stream(ctx):
+    async def speak(label):
+        ctx.emit({"start": label})
+        value = await act(ctx, label)
+        ctx.emit({"end": value})
+        return value
+
+    async def outer():
+        ctx.emit({"start": "nest"})
+        await mark(ctx, "inner", await ctx.astep("inner", speak, "inner"))
+        return await speak("outer")
+
+    policy = amas.RetryPolicy(attempts=3, backoff_seconds=0.01)
+    await mark(ctx, "plain", await ctx.astep("plain", speak, "plain"))
+    await mark(ctx, "outer", await ctx.astep(amas.Checkpoint("outer", retry=policy), outer))
+
+
+@agent()
+async def child(ctx):
+    value = await effect(ctx, "work", ctx.parameters["label"])
+    if ctx.parameters.get("waits"):
+        await ctx.areceive("note")
+    if ctx.parameters.get("reports"):
+        await mark(ctx, "sent", await ctx.asend_to_conversation({"text": "report", "copies": 1}, title=ctx.title))
+    return {"value": value, "parent": ctx.parent_id, "parameters": ctx.parameters}
+
+
+@agent(child_task_types=SETTINGS["child_task_types"])
+async def parent(ctx):
+    children = []
+    for each in ctx.parameters["children"]:
+        task_id = await ctx.aspawn(ctx.parameters["type"], each, title=ctx.title, detached=each.get("detached", False))
+        children.append(await mark(ctx, f"spawn {each['label']}", task_id))
+    first = await ctx.aselect(children=[children[-1], children[0]])
+    await mark(ctx, "select", [first.kind, first.task.id, first.task.status])
+    await ctx.areceive("cancel")
+    await mark(ctx, "cancel", await ctx.acancel(children[-1]))
+    tasks = await ctx.ajoin(children)
+    return await mark(ctx, "join", [{"status": task.status, "data": task.data, "error": task.error} for task in tasks])
+
+
+@agent(cancel_grace_seconds=600)
+async def trip(ctx):
+    booked = []
+    try:
+        for name in "flight", "hotel":
+            await effect(ctx, name)
+            booked.append(name)
+        await ctx.areceive("paid")
+    except amas.Cancelled:
+        for name in booked:
+            await effect(ctx, f"undo {name}")
+        raise
+
+
+@agent()
+async def versioned(ctx):
+    values = []
+    for name in ctx.parameters[ctx.version]:
+        if name == "receive":
+            values.append(await ctx.areceive("note"))
+        elif not name.startswith("patched") or ctx.patched("change"):
+            values.append(await effect(ctx, name))
+    return {"version": ctx.version, "values": values}
+
+
+@agent(conversation=True)
+async def chat(ctx):
+    text = ctx.message["text"]
+    ctx.state["turns"] = ctx.state.get("turns", 0) + 1
+    ctx.history.extend([await effect(ctx, "reply", text)] * ctx.message["copies"])
+    if text == "fail":
+        raise amas.NonRetryableError("the turn fails")
+    if text == "delegate":
+        await ctx.aspawn(f"{worker.queue}_child", {"label": "job", "reports": True}, title=ctx.title, detached=True)
+    unfinished = [turn.checkpoints["reply"] for turn in ctx.unfinished_turns]
+    return {"turn": ctx.turn, "history": await ctx.history.alast(1000), "unfinished": unfinished}
+
+
+@agent(replay_model_calls=True)
+async def model(ctx):
+    def ask():
+        body = json.dumps({"model": ctx.model, "messages": [{"role": "user", "content": ctx.title}]}).encode()
+        headers = {"Authorization": f"Bearer {ctx.api_key}", "Content-Type": "application/json"}
+        with urllib.request.urlopen(urllib.request.Request(f"{ctx.base_url}/chat/completions", body, headers)) as reply:
+            return json.load(reply)["choices"][0]["message"]["content"]
+
+    async def draft():
+        return await mark(ctx, "inside", await asyncio.to_thread(ask))
+
+    async def sample(number):
+        with ctx.branch(number):
+            await asyncio.sleep(0.2 * ((number + ctx.attempt) % 2))
+            return await asyncio.to_thread(ask)
+
+    inside = await mark(ctx, "draft", await ctx.astep("draft", draft))
+    outside = await mark(ctx, "outside", await asyncio.to_thread(ask))
+    return [inside, outside, *await mark(ctx, "samples", await asyncio.gather(sample(0), sample(1)))]
+
+
+@agent()
+async def reporter(ctx):
+    async def read():
+        log.warning("inside")
+        return hashlib.sha256(await asyncio.to_thread(ctx.read_upload)).hexdigest()
+
+    log.info("before")
+    digest = await ctx.astep("read", read)
+    ctx.progress(40, "reading")
+    await effect(ctx, "work")
+    log.info("after")
+    return amas.Result(digest, summary="a summary", output="a report")
+
+
+worker.run()

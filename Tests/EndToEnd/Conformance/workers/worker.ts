@@ -1,0 +1,318 @@
+// The agents of ../README.md in TypeScript.
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { request } from "node:http";
+import { json } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type AgentOptions,
+  Cancelled,
+  type Context,
+  NonRetryableError,
+  Rejected,
+  Result,
+  RetryLater,
+  Worker,
+} from "amas";
+
+interface Instruction {
+  value: string;
+  error?: "declined" | "later" | "fatal";
+  seconds: number;
+}
+
+type Child = { label: string; waits?: boolean; reports?: boolean; detached?: boolean };
+
+class Declined extends Error {
+  readonly code: string;
+
+  constructor(code: string) {
+    super(`declined: ${code}`);
+    this.code = code;
+  }
+}
+
+const settings = JSON.parse(process.env.CONFORMANCE ?? "");
+const worker = new Worker(settings.queue, {
+  slots: settings.slots,
+  leaseSeconds: settings.lease_seconds,
+  idleSeconds: settings.idle_seconds,
+  graceSeconds: settings.grace_seconds,
+  errors: [Declined],
+});
+
+function agent<Input>(name: string, run: (ctx: Context<Input>) => Promise<unknown>, options?: AgentOptions): void {
+  if (settings.agents.includes(name)) worker.agent<Input>(`${settings.queue}_${name}`, run, options);
+}
+
+async function report(ctx: Context<unknown>, fields: object): Promise<Instruction> {
+  const body = JSON.stringify({ title: ctx.title, task_id: ctx.taskId, attempt: ctx.attempt, ...fields });
+  // On Node 20, `fetch` costs each process a second of CPU time. One agent has it, for the promises that it leaves open.
+  if (ctx.agent.endsWith("beside")) {
+    return (await (await fetch(settings.receiver, { method: "POST", body })).json()) as Instruction;
+  }
+  const [response] = await once(request(settings.receiver, { method: "POST" }).end(body), "response");
+  return (await json(response)) as Instruction;
+}
+
+async function act(ctx: Context<unknown>, label: string): Promise<string> {
+  const { value, error, seconds } = await report(ctx, { kind: "act", label, key: ctx.idempotencyKey });
+  if (error === "declined") throw new Declined(value);
+  if (error === "later") throw new RetryLater(value, seconds);
+  if (error === "fatal") throw new NonRetryableError(value);
+  return value;
+}
+
+async function mark<Value>(ctx: Context<unknown>, label: string, value: Value): Promise<Value> {
+  await report(ctx, { kind: "mark", label, value });
+  return value;
+}
+
+async function effect(ctx: Context<unknown>, name: string, label = name, key?: string): Promise<string> {
+  return mark(ctx, label, await ctx.step(name, (ctx) => act(ctx, label), { key }));
+}
+
+agent<{ names: string[] }>("sequence", async (ctx) => {
+  const values = [];
+  for (const [index, name] of ctx.parameters.names.entries()) values.push(await effect(ctx, name, `${index}`));
+  return values;
+});
+
+agent<{ keys: string[] }>("keyed", async (ctx) => {
+  const keys = ctx.attempt % 2 ? ctx.parameters.keys : [...ctx.parameters.keys].reverse();
+  return Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await effect(ctx, "item", key, key)])));
+});
+
+agent<{ branches: boolean }>("chains", async (ctx) => {
+  async function chain(ctx: Context<unknown>, number: number): Promise<string[]> {
+    await mark(ctx, `start ${number}`, null);
+    return [await effect(ctx, "quote", `quote ${number}`), await effect(ctx, "book", `book ${number}`)];
+  }
+
+  const values = await Promise.all(
+    Array.from({ length: 12 }, (_, number) =>
+      ctx.parameters.branches ? ctx.branch(`${number}`, (ctx) => chain(ctx, number)) : chain(ctx, number),
+    ),
+  );
+  await effect(ctx, "last");
+  return values;
+});
+
+agent("race", async (ctx) => {
+  const runners = ["a", "b", "c"].map((name) => ctx.step(name, (ctx) => act(ctx, name)));
+  const winner = await mark(ctx, "winner", await Promise.race(runners));
+  await mark(ctx, "all", await Promise.all(runners));
+  return winner;
+});
+
+agent("loser", async (ctx) => {
+  await Promise.race([ctx.receive("note"), ctx.delay(0.2)]);
+  await effect(ctx, "remind");
+  return mark(ctx, "note", await ctx.receive("note"));
+});
+
+agent("fallback", async (ctx) => {
+  try {
+    return await effect(ctx, "card");
+  } catch (error) {
+    if (!(error instanceof Declined)) throw error;
+    await mark(ctx, "card", error.code);
+    return [error.message, await effect(ctx, "bank")];
+  }
+});
+
+agent("beside", (ctx) =>
+  Promise.all([
+    ctx.branch("work", (ctx) => effect(ctx, "slow")),
+    ctx.branch("ask", async (ctx) => (await ctx.approval("go")).reason),
+  ]),
+);
+
+agent<{ fault: "block" | "stray" | "value" | "child"; seconds: number }>("unruly", async (ctx) => {
+  switch (ctx.parameters.fault) {
+    case "block":
+      return ctx.step("block", async (ctx) => {
+        const value = await act(ctx, "block");
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ctx.parameters.seconds * 1000);
+        return value;
+      });
+    case "stray":
+      void Promise.reject(new Error("stray"));
+      return sleep(600_000, null, { signal: ctx.signal });
+    case "value":
+      return ctx.step("value", () => new WeakMap());
+    case "child":
+      return ctx.spawn("not_allowed");
+  }
+});
+
+agent("typed", async (ctx) => {
+  const { time, integer, bytes } = await ctx.step("create", async (ctx) => {
+    await act(ctx, "create");
+    return { time: new Date("2030-01-02"), integer: 2n ** 63n - 1n, bytes: Buffer.from([0, 255]) };
+  });
+  return mark(ctx, "typed", [time.getUTCFullYear(), `${integer - 1n}`, bytes.toString("hex")]);
+});
+
+agent<{ seconds: number }>("waits", async (ctx) => {
+  await mark(ctx, "delay", await ctx.delay(ctx.parameters.seconds));
+  await mark(ctx, "first", await ctx.receive("note"));
+  await mark(ctx, "second", await ctx.receive("note"));
+  await mark(ctx, "silence", await ctx.receive("right", { timeout: 0.1 }));
+  const selected = await ctx.select(["left", "right"]);
+  await mark(ctx, "select", selected.kind === "message" && [selected.kind, selected.topic, selected.value]);
+  await mark(ctx, "timeout", (await ctx.select(["left", "right"], { timeout: 0.1 })).kind);
+});
+
+agent("approvals", async (ctx) => {
+  for (const [cents, timeout] of [[1], [2], [3, 0.1]]) {
+    let outcome: unknown[];
+    try {
+      const approval = await ctx.approval("pay", { subject: `Pay ${cents}`, details: { cents }, timeout });
+      outcome = ["approved", approval.approvedBy, approval.reason];
+    } catch (error) {
+      if (!(error instanceof Rejected)) throw error;
+      outcome = error.timedOut ? ["timeout"] : ["rejected", error.rejectedBy, error.reason];
+    }
+    await mark(ctx, `pay ${cents}`, outcome);
+  }
+});
+
+agent("mailbox", async (ctx) => {
+  const values = [];
+  while (true) {
+    const note = String(await ctx.receive("note"));
+    if (note === "end") return values;
+    values.push(await effect(ctx, "handle", note));
+  }
+});
+
+agent("stream", async (ctx) => {
+  async function speak(label: string): Promise<string> {
+    ctx.emit({ start: label });
+    const value = await act(ctx, label);
+    ctx.emit({ end: value });
+    return value;
+  }
+
+  async function outer(): Promise<string> {
+    ctx.emit({ start: "nest" });
+    await mark(ctx, "inner", await ctx.step("inner", () => speak("inner")));
+    return speak("outer");
+  }
+
+  await mark(ctx, "plain", await ctx.step("plain", () => speak("plain")));
+  await mark(ctx, "outer", await ctx.step("outer", outer, { retry: { attempts: 3, backoffSeconds: 0.01 } }));
+});
+
+agent<Child>("child", async (ctx) => {
+  const value = await effect(ctx, "work", ctx.parameters.label);
+  if (ctx.parameters.waits) await ctx.receive("note");
+  if (ctx.parameters.reports) {
+    await mark(ctx, "sent", await ctx.sendToConversation({ text: "report", copies: 1 }, { title: ctx.title }));
+  }
+  return { value, parent: ctx.parentId, parameters: ctx.parameters };
+});
+
+agent<{ type: string; children: Child[] }>(
+  "parent",
+  async (ctx) => {
+    const children: string[] = [];
+    for (const child of ctx.parameters.children) {
+      const id = await ctx.spawn(ctx.parameters.type, child, { title: ctx.title, detached: child.detached });
+      children.push(await mark(ctx, `spawn ${child.label}`, id));
+    }
+    const last = children.at(-1) as string;
+    const first = await ctx.select([], { children: [last, children[0] as string] });
+    await mark(ctx, "select", first.kind === "child" && [first.kind, first.task.id, first.task.status]);
+    await ctx.receive("cancel");
+    await mark(ctx, "cancel", await ctx.cancel(last));
+    const outcomes = (await ctx.join(children)).map(({ status, data, error }) => ({ status, data, error }));
+    return mark(ctx, "join", outcomes);
+  },
+  { childTaskTypes: settings.child_task_types },
+);
+
+agent(
+  "trip",
+  async (ctx) => {
+    const booked = [];
+    try {
+      for (const name of ["flight", "hotel"]) {
+        await effect(ctx, name);
+        booked.push(name);
+      }
+      await ctx.receive("paid");
+    } catch (error) {
+      if (error instanceof Cancelled) for (const name of booked) await effect(ctx, `undo ${name}`);
+      throw error;
+    }
+  },
+  { cancelGraceSeconds: 600 },
+);
+
+agent<Record<string, string[]>>("versioned", async (ctx) => {
+  const values = [];
+  for (const name of ctx.parameters[String(ctx.version)] ?? []) {
+    if (name === "receive") values.push(await ctx.receive("note"));
+    else if (!name.startsWith("patched") || ctx.patched("change")) values.push(await effect(ctx, name));
+  }
+  return { version: ctx.version, values };
+});
+
+agent(
+  "chat",
+  async (ctx) => {
+    const { text, copies } = ctx.message as { text: string; copies: number };
+    ctx.state.turns = Number(ctx.state.turns ?? 0) + 1;
+    ctx.history.extend(Array(copies).fill(await effect(ctx, "reply", text)));
+    if (text === "fail") throw new NonRetryableError("the turn fails");
+    if (text === "delegate") {
+      await ctx.spawn(`${settings.queue}_child`, { label: "job", reports: true }, { title: ctx.title, detached: true });
+    }
+    const unfinished = ctx.unfinishedTurns.map((turn) => turn.checkpoints.reply);
+    return { turn: ctx.turn, history: await ctx.history.last(1000), unfinished };
+  },
+  { conversation: true },
+);
+
+agent(
+  "model",
+  async (ctx) => {
+    async function ask(): Promise<string> {
+      const response = await ctx.fetch(`${ctx.baseUrl}/chat/completions`, {
+        method: "POST",
+        headers: { Authorization: `Bearer ${ctx.apiKey}`, "Content-Type": "application/json" },
+        body: JSON.stringify({ model: ctx.model, messages: [{ role: "user", content: ctx.title }] }),
+      });
+      return JSON.parse(await response.text()).choices[0].message.content;
+    }
+
+    function sample(number: number): Promise<string> {
+      return ctx.branch(`${number}`, async () => {
+        await sleep(200 * ((number + ctx.attempt) % 2));
+        return ask();
+      });
+    }
+
+    const inside = await mark(ctx, "draft", await ctx.step("draft", async () => mark(ctx, "inside", await ask())));
+    const outside = await mark(ctx, "outside", await ask());
+    return [inside, outside, ...(await mark(ctx, "samples", await Promise.all([sample(0), sample(1)])))];
+  },
+  { replayModelCalls: true },
+);
+
+agent("reporter", async (ctx) => {
+  ctx.log.info("before");
+  const digest = await ctx.step("read", async (ctx) => {
+    ctx.log.warn("inside");
+    const bytes = await ctx.readUpload();
+    return createHash("sha256").update(bytes).digest("hex");
+  });
+  ctx.progress(40, "reading");
+  await effect(ctx, "work");
+  ctx.log.info("after");
+  return new Result(digest, { summary: "a summary", output: "a report" });
+});
+
+await worker.run();
