@@ -18,6 +18,8 @@ ATTACHMENT_PREFIX: str = "(attachment) "
 APPROVAL_PREFIX: str = "(approval) "
 # Starts the name of a decision of `ctx.patched`, and is the whole of its `call`.
 PATCH_PREFIX: str = "(patch) "
+# Starts each `call` of the TypeScript package, whose names and values this one would misread.
+TYPESCRIPT_PREFIX: str = "typescript "
 
 
 class Names:
@@ -113,6 +115,10 @@ class History:
         name = stored.pop("name")
         call = stored.pop("call", None)
         sequence = stored.pop("sequence")
+        if call and call.startswith(TYPESCRIPT_PREFIX):
+            raise NonRetryableError(
+                "a worker of another language has started this step; resume the task on that worker's version"
+            )
         if call == PATCH_PREFIX:
             if "value" in stored:
                 self.patches[name] = stored["value"]

@@ -16,6 +16,8 @@ const SETTLE_MILLISECONDS = 5;
 const REVIEW_MILLISECONDS = 100;
 /** How long work outside of checkpoints keeps a waiting agent in memory. */
 const OTHER_WORK_SECONDS = 600;
+/** Before a long delay, work that has started together with it gets this long. */
+const LONG_DELAY_SECONDS = 5;
 const MOST_IDLE_ATTEMPTS = 256;
 /** An agent whose replay is long stays in memory for a multiple of `idleSeconds`. */
 const CALLS_PER_IDLE_PERIOD = 100;
@@ -30,6 +32,7 @@ export interface Host {
   readonly slots: Slots;
   idleSeconds: number;
   settleSeconds: number;
+  warn(message: string): void;
 }
 
 export type Ending =
@@ -131,7 +134,16 @@ export class Attempt {
   watchForIdleness(since = this.lease.elapsed, milliseconds = 0): void {
     clearTimeout(this.#review);
     if (this.ending || this.calls.size === 0) return;
-    this.#review = setTimeout(() => this.#suspendIfIdle(since), milliseconds);
+    this.#review = setTimeout(() => this.#suspendIfIdle(since), milliseconds).unref();
+  }
+
+  #secondsInMemory(since: number): number {
+    if (!this.top?.root.isBlocked) return OTHER_WORK_SECONDS;
+    if (this.host.slots.idleCount > MOST_IDLE_ATTEMPTS) return 0;
+    const periods = Math.min(Math.max(this.callCount / CALLS_PER_IDLE_PERIOD, 1), MOST_IDLE_PERIODS);
+    const seconds = periods * this.host.idleSeconds;
+    const mayWake = this.hasCall(({ state, dueAt }) => state === "parked" && dueAt <= since + seconds);
+    return mayWake ? seconds : Math.min(seconds, LONG_DELAY_SECONDS);
   }
 
   #suspendIfIdle(since: number): void {
@@ -140,11 +152,9 @@ export class Attempt {
       this.watchForIdleness(this.lease.elapsed, REVIEW_MILLISECONDS);
       return;
     }
-    const { slots, idleSeconds } = this.host;
+    const { slots } = this.host;
     slots.markIdle(this);
-    const periods = Math.min(Math.max(this.callCount / CALLS_PER_IDLE_PERIOD, 1), MOST_IDLE_PERIODS);
-    const seconds = slots.idleCount > MOST_IDLE_ATTEMPTS ? 0 : periods * idleSeconds;
-    if (this.lease.elapsed < since + (this.top?.root.isBlocked ? seconds : OTHER_WORK_SECONDS)) {
+    if (this.lease.elapsed < since + this.#secondsInMemory(since)) {
       this.watchForIdleness(since, REVIEW_MILLISECONDS);
       return;
     }

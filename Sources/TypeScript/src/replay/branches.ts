@@ -2,9 +2,9 @@
 
 import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, moveOn, store } from "./calls.ts";
-import { Cause, currentCause, originOfCall } from "./causes.ts";
+import { Cause, currentCause, originOfCall, restartCount } from "./causes.ts";
 import { type Key, labelOf } from "./names.ts";
-import { Branch, type Outcome } from "./tree.ts";
+import { Branch, type Call, type Level, type Outcome } from "./tree.ts";
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
 
@@ -28,6 +28,19 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
   return outcome;
 }
 
+/**
+ * Called when a level's function has returned. A checkpoint that began after the last awaited outcome has lost no race,
+ * so the function has only not awaited it. Returns false if the attempt ends before these have finished.
+ */
+export async function awaitUnawaited(attempt: Attempt, level: Level): Promise<boolean> {
+  if (!level.hasCalls) return true;
+  const { position } = currentCause(level.id) ?? level.latest;
+  const isUnawaited = (call: Call): boolean =>
+    call.branch.level === level && !call.abandon && call.position >= position;
+  await attempt.settle(() => !attempt.ending && attempt.hasCall(isUnawaited));
+  return !attempt.ending || !attempt.hasCall(isUnawaited);
+}
+
 export function runBranch<Value>(attempt: Attempt, parent: Branch, name: Key, body: Body<Value>): Promise<Value> {
   return guarded(attempt, parent, () => {
     const { level, message } = parent;
@@ -42,7 +55,7 @@ export function runBranch<Value>(attempt: Attempt, parent: Branch, name: Key, bo
       parent.branches.delete(branch);
       parent.isCompensating ||= "error" in outcome && (branch.isCompensating || isCancellation(outcome));
       if (branch.message !== message) parent.message = branch.message;
-      if (!parent.isWorking && cause === branch.lastOutcome) parent.lastOutcome = cause;
+      if (!parent.isWorking && cause && cause === branch.lastOutcome) parent.lastOutcome = restartCount(cause);
       if ("error" in outcome) throw outcome.error;
       return outcome.value as Value;
     });

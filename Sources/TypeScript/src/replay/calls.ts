@@ -43,6 +43,12 @@ export function perform<Value>(attempt: Attempt, branch: Branch, describe: () =>
 }
 
 export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => Promise<Value>): Promise<Value> {
+  const task = attempt.lease.job.task_id;
+  if (attempt.ending?.kind === "suspension") {
+    attempt.host.warn(`${task} was suspended while it worked beside a wait; put that work into a checkpoint`);
+  } else if (!branch.level.isOpen) {
+    attempt.host.warn(`${task} makes a call in the finished checkpoint "${branch.level.call?.name}"; it does not run`);
+  }
   let promise: Promise<Value> | undefined;
   try {
     // In a running checkpoint the call is still recorded, which shows that the function will not finish.
@@ -89,17 +95,20 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   const call = new Call(branch, use, origin, { version: attempt.version, seconds, message: branch.message });
   if (operation.mayOverlap) use.freeAt = call.position + 1;
   // If this attempt does not give the wait up again, it needs a free name.
-  while (history.get(call.name)?.notes.isAbandoned) call.name += "~";
+  call.wasAbandoned = history.get(call.name)?.notes.isAbandoned ?? false;
+  if (call.wasAbandoned) call.name += "~";
   call.entry = history.get(call.name);
   branch.calls.add(call);
   attempt.calls.add(call);
   attempt.callCount++;
+  branch.level.hasCalls = true;
   return call;
 }
 
 async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): Promise<void> {
   const { branch, entry, origin } = call;
   const { level } = branch;
+  if (!level.admitsCalls) return drop(attempt, call);
   const errors = attempt.caught.before(branch, call.beganAt, origin.run.name);
   attempt.stream.release([level.part]);
   if (entry && !entry.pending) {
@@ -119,13 +128,12 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
       if (call.state === "active") call.state = "held";
     });
   }
-  if (!level.isOpen) finish(attempt, call);
 }
 
 /** Waits until the call may act. Returns false if it never may. */
 async function admit(attempt: Attempt, call: Call): Promise<boolean> {
   const { level } = call.branch;
-  if (!(await level.order.afterReplay(`"${call.name}"`, !call.entry && !call.name.endsWith("~")))) return false;
+  if (!(await level.order.afterReplay(`"${call.name}"`, !call.entry && !call.wasAbandoned))) return false;
   if (attempt.lease.job.dry_replay) attempt.end({ kind: "end of dry replay" });
   if (attempt.ending) return false;
   await attempt.host.slots.acquire(attempt);
@@ -208,6 +216,12 @@ export function deliveryOf(
     if (thrown) thrown.delivery = { at: tick(), cause };
     withCause(level.latest, () => call.settle(outcome));
   };
+}
+
+/** The call never returns, so its branch stays blocked. */
+export function drop(attempt: Attempt, call: Call): void {
+  finish(attempt, call);
+  call.branch.calls.add(call);
 }
 
 export function finish(attempt: Attempt, call: Call): void {

@@ -72,6 +72,12 @@ export function currentCause(level: number): Cause | undefined {
   return current?.level === level ? current : undefined;
 }
 
+/** Continues under a copy of the cause that has no open promises. Libraries leave some that never settle. */
+export function restartCount({ level, position, name, time }: Cause): Cause {
+  current = new Cause(level, position, name, time);
+  return current;
+}
+
 /** `latest` is the last outcome of the call's level. */
 export function originOfCall(latest: Cause): Origin {
   const known = awaited?.level === latest.level ? awaited : undefined;

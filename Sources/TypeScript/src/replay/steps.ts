@@ -7,7 +7,7 @@ import { causesOf } from "../values/stored-errors.ts";
 import { clean, uuidOf } from "../values/text.ts";
 import { fromTyped, toTyped } from "../values/typed.ts";
 import type { Attempt } from "./attempt.ts";
-import { type Body, runBody } from "./branches.ts";
+import { awaitUnawaited, type Body, runBody } from "./branches.ts";
 import * as calls from "./calls.ts";
 import { withCause } from "./causes.ts";
 import type { Key } from "./names.ts";
@@ -79,14 +79,15 @@ export class Step implements calls.Operation {
     if (content) await order.commit(() => this.#store(call, content));
   }
 
-  /** Returns nothing if the attempt ends between two tries. */
+  /** Returns nothing if the attempt ends before the outcome is known. */
   async #callWithRetries(call: Call): Promise<calls.Content | undefined> {
     const attempt = this.#attempt;
     const { attempts = 3, backoffSeconds = 1, maxBackoffSeconds = 60, on } = this.#options.retry ?? { attempts: 1 };
     call.hasRetryPolicy = attempts > 1;
     for (let tries = 1; ; tries++) {
       const level = attempt.openLevel(call);
-      const outcome = await this.#callOnce(call, level);
+      const outcome = await withCause(level.latest, () => this.#callOnce(call, level));
+      if (!outcome) return undefined;
       if (!("error" in outcome && tries < attempts && isTransient(outcome.error) && (on?.(outcome.error) ?? true))) {
         return this.#contentOf(call, level, outcome);
       }
@@ -102,17 +103,18 @@ export class Step implements calls.Operation {
     }
   }
 
-  async #callOnce(call: Call, level: Level): Promise<Outcome> {
+  async #callOnce(call: Call, level: Level): Promise<Outcome | undefined> {
     const attempt = this.#attempt;
     call.inner = level;
-    const outcome = await withCause(level.latest, () => runBody(attempt, level.root, this.#body));
+    const outcome = await runBody(attempt, level.root, this.#body);
+    if ("value" in outcome && !(await awaitUnawaited(attempt, level))) return undefined;
     call.inner = undefined;
     level.isOpen = false;
-    if (level.root.calls.size + level.root.branches.size === 0 && level.latest.position === 0) return outcome;
+    if (!level.hasCalls) return outcome;
     for (const other of attempt.calls) {
       if (!other.branch.lineage.includes(level.root)) continue;
       other.abandon?.(undefined, "value" in outcome);
-      if (other.state === "held") calls.finish(attempt, other);
+      if (other.state === "held") calls.drop(attempt, other);
     }
     return outcome;
   }
@@ -124,7 +126,7 @@ export class Step implements calls.Operation {
     const innerErrors = attempt.caught.take(level.root, "error" in outcome ? outcome.error : undefined);
     if ("error" in outcome) {
       content.error = calls.describeError(attempt, outcome.error, innerErrors);
-      if (!call.hasReadKey && level.latest.position === 0) notes.hadNoEffect = true;
+      if (!call.hasReadKey && !level.hasCalls) notes.hadNoEffect = true;
     } else {
       content.value = toTyped(outcome.value ?? null, `the value of the checkpoint "${call.name}"`);
       if (outcome.value === undefined) notes.isVoid = true;

@@ -30,14 +30,20 @@ export class Level {
   deferredStored?: Promise<unknown>;
   latest = new Cause(this.id, 0, "");
   isOpen = true;
+  hasCalls = false;
 
   constructor(call: Call | undefined, path: StoredPath, surroundings: Surroundings) {
     const outer = call?.branch.level;
     this.call = call;
     this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "");
-    this.order = new Order(path, { ...surroundings, isOpen: () => this.isOpen && surroundings.isOpen() });
+    this.order = new Order(path, { ...surroundings, isOpen: () => this.admitsCalls && surroundings.isOpen() });
     this.part = new Part(outer?.call && outer.part);
     this.isRetried = Boolean(call?.hasRetryPolicy || outer?.isRetried);
+  }
+
+  /** A function may outlive the checkpoint around it, as the loser of a race. It then starts nothing new. */
+  get admitsCalls(): boolean {
+    return this.root.lineage.every(({ level }) => level.isOpen);
   }
 }
 
@@ -114,10 +120,14 @@ export class Call {
   inner?: Level;
   hasRetryPolicy = false;
   hasReadKey = false;
+  /** Whether an earlier attempt has given up this wait. */
+  wasAbandoned = false;
   /** Only a wait has it. */
   abandon?: (reason: unknown, isStored: boolean) => void;
   /** The position of its outcome, if it has taken a message in this attempt. */
   receivedAt?: number;
+  /** When a delay ends, in the seconds of the lease. Any other call may end at once. */
+  dueAt = 0;
 
   constructor(branch: Branch, use: Use, origin: Origin, notes: Notes) {
     this.branch = branch;

@@ -122,10 +122,14 @@ export class Wait implements calls.Operation {
     return this.#attempt.lease.elapsed < this.#raceEnd;
   }
 
-  #write(call: Call, route: string, options: object = {}): Promise<Json> {
+  async #write(call: Call, route: string, options: object = {}): Promise<Json> {
     this.#isRegistered = true;
     const fields = { ...calls.fieldsOf(call), ...this.#conditions, ...options };
-    return this.#attempt.lease.write(route, fields, `the wait "${call.name}"`);
+    const { lease } = this.#attempt;
+    const response = await lease.write(route, fields, `the wait "${call.name}"`);
+    const { topics, children, approval } = this.#conditions;
+    if (!topics && !children && !approval) call.dueAt = lease.elapsed + (response.seconds_left ?? 0);
+    return response;
   }
 
   async #take(call: Call): Promise<Delivery> {
@@ -177,9 +181,13 @@ export class Wait implements calls.Operation {
       this.#abandonLater = (): void => this.#abandon(call, reason, isStored);
       return;
     }
-    calls.finish(attempt, call);
-    if (reason !== undefined) call.settle({ error: reason });
-    if (!isStored || !this.#isRegistered || call.started === undefined) return;
+    if (reason === undefined) {
+      calls.drop(attempt, call);
+    } else {
+      calls.finish(attempt, call);
+      call.settle({ error: reason });
+    }
+    if (!isStored || !this.#isRegistered || call.started === undefined || call.wasAbandoned) return;
     const error = { type: "AbortError", message: "the agent has given up the wait" };
     const content = { error, notes: { isAbandoned: true } };
     attempt.history.add({ name: call.name, ...content });

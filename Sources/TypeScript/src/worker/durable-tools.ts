@@ -5,6 +5,7 @@ import type { RetryPolicy } from "../replay/steps.ts";
 import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
 import type { Context } from "./context.ts";
+import { branchOf } from "./place.ts";
 import { describeToolCall } from "./tool-calls.ts";
 
 export interface DurableToolsOptions<Name = string> {
@@ -43,8 +44,13 @@ export function durableTools<Tools extends Record<string, object>>(
         models.cancellation = error;
       } else if (error instanceof RetryLater || (error instanceof NonRetryableError && !(error instanceof Rejected))) {
         attempt.fail(error);
+        // This call is refused, and so keeps an enclosing checkpoint from finishing without the tool's result.
+        return ctx.step(label, run);
       }
       throw error;
+    } finally {
+      // The open promises of the SDK's streams are no work that should keep a waiting agent in memory.
+      branchOf(ctx.place).lastOutcome = undefined;
     }
   }
 

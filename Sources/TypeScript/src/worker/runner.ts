@@ -2,8 +2,8 @@
 
 import { Cancelled, Interrupted, NonRetryableError } from "../errors.ts";
 import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
-import { runBody } from "../replay/branches.ts";
-import { currentCause, INTERNAL, trackCauses, withCause } from "../replay/causes.ts";
+import { awaitUnawaited, runBody } from "../replay/branches.ts";
+import { INTERNAL, trackCauses, withCause } from "../replay/causes.ts";
 import { Slots } from "../replay/slots.ts";
 import { Flusher } from "../transport/flusher.ts";
 import { renew } from "../transport/heartbeats.ts";
@@ -35,6 +35,8 @@ export interface RunnerSettings {
   slots: number;
   idleSeconds: number;
   settleSeconds: number;
+  /** For a test, which has no dashboard to link to, and takes leases away on purpose. */
+  isQuiet?: boolean;
 }
 
 export class Runner {
@@ -43,14 +45,21 @@ export class Runner {
   readonly flusher: Flusher;
   readonly #transport: Transport;
   readonly #settings: RunnerSettings;
+  readonly #progressLogger: Logger | null;
   #stopTracking?: () => void;
 
   constructor(transport: Transport, settings: RunnerSettings) {
-    const errors = new ErrorClasses(settings.errors, (message) => settings.logger?.warn(message));
-    this.host = { ...settings, errors, slots: new Slots(settings.slots) };
+    const warn = (message: string): void => settings.logger?.warn(message);
+    this.host = {
+      ...settings,
+      warn,
+      errors: new ErrorClasses(settings.errors, warn),
+      slots: new Slots(settings.slots),
+    };
     this.flusher = new Flusher(transport);
     this.#transport = transport;
     this.#settings = settings;
+    this.#progressLogger = settings.isQuiet ? null : settings.logger;
     this.#stopTracking = trackCauses();
   }
 
@@ -94,7 +103,7 @@ export class Runner {
       }
       await this.#report(attempt, ending, place);
     } catch (error) {
-      this.#settings.logger?.warn(`gave up the step of ${lease.job.task_id}: ${lease.redact(String(error))}`);
+      this.#progressLogger?.warn(`gave up the step of ${lease.job.task_id}: ${lease.redact(String(error))}`);
     }
     lease.end("the attempt has ended");
     for (const call of attempt.calls) {
@@ -139,14 +148,7 @@ export class Runner {
     const outcome = await runBody(attempt, branch, () => enter(place, agent.run));
     if ("error" in outcome) throw outcome.error;
     if (place.models.cancellation) throw place.models.cancellation;
-    const { position } = currentCause(level.id) ?? level.latest;
-    await level.order.afterReplay("the end of the agent", true);
-    // A checkpoint that began after the last awaited outcome has lost no race. The agent has only not awaited it.
-    await attempt.settle(
-      () =>
-        !attempt.ending &&
-        attempt.hasCall((call) => call.branch.level === level && !call.abandon && call.position >= position),
-    );
+    await Promise.all([awaitUnawaited(attempt, level), level.order.afterReplay("the end of the agent", true)]);
     attempt.end(job.dry_replay ? { kind: "end of dry replay" } : { kind: "result", value: outcome.value });
   }
 
@@ -168,7 +170,7 @@ export class Runner {
   }
 
   #announce({ job }: Lease, event: string): void {
-    this.#settings.logger?.info(`${job.agent} ${event}: ${this.#transport.url}/ui/tasks/${job.task_id}`);
+    this.#progressLogger?.info(`${job.agent} ${event}: ${this.#transport.url}/ui/tasks/${job.task_id}`);
   }
 }
 

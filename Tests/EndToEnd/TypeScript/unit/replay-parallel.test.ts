@@ -1,0 +1,159 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { assertFails, limiter, resultOf, start } from "./replay-support.ts";
+
+const PARALLEL = /two parallel chains.*key.*ctx\.branch/;
+
+test("one name in overlapping calls is an error", () =>
+  assertFails((ctx) => Promise.all([1, 2].map((item) => ctx.step("page", () => item))), PARALLEL));
+
+test("one name in parallel chains is an error even if the calls do not overlap", () =>
+  assertFails(
+    (ctx) => Promise.all([1, 200].map((delay) => sleep(delay).then(() => ctx.step("page", () => delay)))),
+    PARALLEL,
+  ));
+
+const sequences = {
+  "after a timer": (step) => sleep(1).then(step),
+  "before a timer": (step) => step().then((value) => sleep(1, value)),
+  "beside a timer": async (step) => (await Promise.all([step(), sleep(10)]))[0],
+  "in a timer": (step) => new Promise((resolve) => setTimeout(() => resolve(step()))),
+  "through a callback": (step) =>
+    new Promise((resolve, reject) => step().then((value) => setTimeout(resolve, 1, value), reject)),
+  "through a semaphore": limiter(1),
+  "in a generator": async (step) => {
+    async function* generate() {
+      yield await step();
+      await sleep(1);
+    }
+    for await (const value of generate()) return value;
+  },
+};
+for (const [name, call] of Object.entries(sequences)) {
+  test(`a loop can repeat a name ${name}`, async () => {
+    const agent = async (ctx) => {
+      const values = [];
+      for (const item of [1, 2, 3]) values.push(await call(() => ctx.step("page", () => item)));
+      return values;
+    };
+    assert.deepEqual(await resultOf(agent, { interrupt: true }), [1, 2, 3]);
+  });
+}
+
+test("a key or a running branch cannot be used twice", async () => {
+  const twice = (call) => (ctx) => Promise.all([call(ctx), call(ctx)]);
+  await assertFails(
+    twice((ctx) => ctx.step("page", () => 1, { key: 7 })),
+    /used twice/,
+  );
+  await assertFails(
+    twice((ctx) => ctx.branch("a", (ctx) => ctx.delay(1))),
+    /its own name/,
+  );
+});
+
+test("names with separators get their own checkpoints and idempotency keys", async () => {
+  const key = (ctx) => ctx.idempotencyKey;
+  const keys = await resultOf(async (ctx) => [
+    await ctx.step("a", (ctx) => ctx.step("b", key)),
+    await ctx.step("a", key),
+    await ctx.branch("a", (ctx) => ctx.step("b", key)),
+    ...(await Promise.all(["a/b", "a:b", "a#2", "a[b]", "a%2Fb"].map((name) => ctx.step(name, key)))),
+    ...(await Promise.all(["b", "x".repeat(900), "x".repeat(901)].map((text) => ctx.step("a", key, { key: text })))),
+  ]);
+  assert.equal(new Set(keys).size, 11);
+});
+
+test("a semaphore cannot give a checkpoint the key of another", async () => {
+  const agent = (choose) => (outer) => {
+    const limit = limiter(1);
+    const pay = (inner) => limit(async () => sleep(20, choose(outer, inner).idempotencyKey));
+    return Promise.all([1, 2].map((key) => outer.step("pay", pay, { key })));
+  };
+  assert.equal(new Set(await resultOf(agent((_, inner) => inner))).size, 2);
+  await assertFails(
+    agent((outer) => outer),
+    /function's own context/,
+  );
+});
+
+for (const [name, work] of Object.entries({ "at once": () => {}, "after other work": () => sleep(50) })) {
+  test(`the loser of a race leaves its message if the agent goes on ${name}`, async () => {
+    const agent = async (ctx) => {
+      await ctx.receive("start");
+      const winner = await Promise.race([ctx.receive("a"), ctx.receive("b")]);
+      await work();
+      return [winner, await ctx.receive("b")];
+    };
+    for (const interrupt of [false, true]) {
+      const { run } = await start(agent, { interrupt });
+      for (const topic of ["a", "b", "start"]) await run.send(topic, topic);
+      assert.deepEqual(await run.result(), ["a", "b"]);
+    }
+  });
+}
+
+test("parallel waits each get their message", async () => {
+  const { run } = await start((ctx) => Promise.all(["a", "b"].map((topic) => ctx.receive(topic))), { interrupt: true });
+  await run.send("b", 2);
+  await run.send("a", 1);
+  assert.deepEqual(await run.result(), [1, 2]);
+});
+
+test("a wait that its branch has left behind says what to do", () =>
+  assertFails(async (ctx) => {
+    const message = ctx.receive("a");
+    for (const name of ["first", "second"]) await ctx.step(name, () => 1);
+    return message;
+  }, /own ctx\.branch/));
+
+test("a signal withdraws an approval", async () => {
+  const { env, run } = await start(async (ctx) => {
+    const controller = new AbortController();
+    await Promise.race([ctx.approval("pay", { signal: controller.signal }), ctx.delay(60)]);
+    controller.abort();
+    return ctx.receive("end");
+  });
+  assert.equal(run.approvals.length, 1);
+  await env.advance(60);
+  assert.equal(run.approvals.length, 0);
+  await run.send("end", 1);
+  assert.equal(await run.result(), 1);
+});
+
+test("the loser of a race does not suspend an agent that works", async () => {
+  const { run } = await start(async (ctx) => {
+    await Promise.race([ctx.step("quick", () => 1), ctx.delay(86_400)]);
+    await sleep(300);
+  });
+  assert.deepEqual([run.status, run.attempts], ["completed", 1]);
+});
+
+test("the result waits for a chain that was not awaited, but not for the loser of a race", async () => {
+  const { run } = await start(async (ctx) => {
+    await Promise.race([ctx.step("hung", () => new Promise(() => {})), ctx.step("quick", () => 1)]);
+    void ctx.step("first", () => sleep(10, 2)).then(() => ctx.step("second", () => 3));
+  });
+  assert.deepEqual([run.status, run.checkpoints], ["completed", { quick: 1, first: 2, second: 3 }]);
+});
+
+test("a checkpoint waits for the inner ones that it has not awaited", async () => {
+  const outer = (ctx) => void ctx.step("inner", () => sleep(10, 1));
+  const { run } = await start((ctx) => ctx.step("outer", outer), { interrupt: true });
+  assert.deepEqual(run.checkpoints, { "outer/inner": 1, outer: null });
+});
+
+test("a function that waits inside a finished checkpoint does not keep the agent in memory", async () => {
+  const race = (ctx) =>
+    Promise.race([ctx.step("loser", (ctx) => ctx.receive("a")), ctx.step("winner", () => sleep(50))]);
+  const { run } = await start((ctx) => ctx.step("race", race).then(() => ctx.receive("a")));
+  await run.send("a", 1);
+  assert.deepEqual([await run.result(), run.attempts], [1, 2]);
+});
+
+test("replays do not store a given-up wait again and again", async () => {
+  const race = (ctx) => Promise.race([ctx.receive("a"), ctx.step("winner", () => sleep(5))]).then(() => sleep(30));
+  const { run } = await start((ctx) => ctx.step("race", race), { interrupt: true });
+  assert.equal(run.status, "completed");
+});

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { Worker } from "amas";
+import { Environment } from "amas/testing";
+
+export class Declined extends Error {
+  status = 402;
+}
+
+export const retry = { attempts: 4, backoffSeconds: 0 };
+
+/** Submits a task to an agent that has the child type `echo`. */
+export async function start(agent, options = {}, definition = {}) {
+  const worker = new Worker("test", { logger: null, errors: [Declined] });
+  worker.agent("agent", agent, definition).agent("echo", (ctx) => ctx.parameters);
+  const env = new Environment(worker, options);
+  return { env, run: await env.submit("agent") };
+}
+
+export async function resultOf(agent, options = {}) {
+  return (await start(agent, options)).run.result();
+}
+
+export async function assertFails(agent, pattern) {
+  await assert.rejects(resultOf(agent), pattern);
+}
+
+/** A function that throws in its first calls. */
+export function failing(times, create = () => new Declined("declined")) {
+  const action = () => {
+    if (++action.calls <= times) throw create();
+    return action.calls;
+  };
+  action.calls = 0;
+  return action;
+}
+
+/** A semaphore that starts the next job in the context of the one before it, as hand-written ones do. */
+export function limiter(count) {
+  const queue = [];
+  let running = 0;
+  const next = () => {
+    if (running === count || queue.length === 0) return;
+    running++;
+    const { job, resolve, reject } = queue.shift();
+    job()
+      .finally(() => {
+        running--;
+        next();
+      })
+      .then(resolve, reject);
+  };
+  return (job) =>
+    new Promise((resolve, reject) => {
+      queue.push({ job, resolve, reject });
+      next();
+    });
+}
