@@ -6,12 +6,13 @@ import subprocess
 import sys
 from pathlib import Path
 
-from harness import PROJECT
+import pytest
+from harness import PROJECT, typescript
 
 
-def follow(page, output):
-    command = [Path(__file__).with_name("check"), "--amas", os.environ["TEST_AMAS"], "--output", output]
-    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+def follow(page, output, *options, interpreter=sys.executable):
+    command = [Path(__file__).with_name("check"), "--amas", os.environ["TEST_AMAS"], "--output", output, *options]
+    path = f"{Path(interpreter).parent}:{os.environ['PATH']}"
     subprocess.run([*command, "--page", PROJECT / "docs" / page], env=os.environ | {"PATH": path}, check=True)
     return output.read_text()
 
@@ -21,9 +22,19 @@ def test_the_quick_start(tmp_path):
 
 
 def test_the_tutorial_without_a_model(tmp_path):
-    output = follow("tutorial.md", tmp_path / "output")
+    check_tutorial(follow("tutorial.md", tmp_path / "output"), "refund continues from its checkpoints")
+
+
+@pytest.mark.skipif(not typescript.NODE, reason=typescript.MISSING)
+def test_the_typescript_tutorial_from_the_packed_file(tmp_path):
+    options = ["--file", typescript.pack(tmp_path)]
+    output = follow("tutorial-typescript.md", tmp_path / "output", *options, interpreter=typescript.NODE)
+    check_tutorial(output, "refund starts attempt 2")
+
+
+def check_tutorial(output, takeover_line):
     assert re.search(r"(Hello|Hi|Welcome), Ada!", output)
     assert re.search(r"^No model is configured", output, re.MULTILINE)
-    assert re.search(r"refund continues from its checkpoints: http://127.0.0.1:8000/ui/tasks/task_", output)
+    assert f"{takeover_line}: http://127.0.0.1:8000/ui/tasks/task_" in output
     assert re.search(r"\blost\b", output)
     assert re.search(r"^sent: We have refunded order A-17", output, re.MULTILINE)

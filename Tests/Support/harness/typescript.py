@@ -1,4 +1,4 @@
-"""Running TypeScript programs that import "amas". `prepare_typescript` in cluster/lib/typescript.sh installs the tools."""
+"""Running TypeScript programs that import "amas". cluster/lib/typescript.sh installs the tools."""
 
 import hashlib
 import os

@@ -1,0 +1,141 @@
+"""The packed file works outside the checkout: in the project of `amas new`, in a bundle, and in the manual."""
+
+import json
+import os
+import re
+import shutil
+import tarfile
+import tomllib
+from pathlib import Path
+
+import amas
+import pytest
+from harness import PROJECT, eventually, execute, running_server, typescript
+
+TIMEOUT = 120
+EXAMPLE = PROJECT / "docs/examples/worker.ts"
+
+pytestmark = pytest.mark.skipif(not typescript.NODE, reason=typescript.MISSING)
+
+
+@pytest.fixture(scope="module")
+def archive(tmp_path_factory):
+    return typescript.pack(tmp_path_factory.mktemp("archive"))
+
+
+@pytest.fixture(scope="module")
+def installed(archive, tmp_path_factory):
+    home = tmp_path_factory.mktemp("home")
+    execute(os.environ["TEST_AMAS"], "new", "My-Greeter", "--language", "typescript", cwd=home)
+    directory = home / "My-Greeter"
+    # npm would look the name up in its registry.
+    assert "amas" not in (directory / "package.json").read_text()
+    path = f"{Path(typescript.OLDEST_NODE).parent}:{os.environ['PATH']}"
+    execute("npm", "install", "--offline", archive, cwd=directory, env=os.environ | {"HOME": str(home), "PATH": path})
+    return directory
+
+
+@pytest.fixture
+def project(installed, tmp_path):
+    return shutil.copytree(installed, tmp_path / "project")
+
+
+@pytest.fixture
+def client(dev_node):
+    with amas.Client(dev_node.url, dev_node.key) as client:
+        yield client
+
+
+def running_worker(dev_node, agent, *command):
+    return running_server(command, lambda: dev_node.api("GET", f"/agents/{agent}"), env=dev_node.environment)
+
+
+def await_approval(dev_node, task):
+    path = f"/tasks/{task.id}/progress"
+    eventually(lambda: any(step.get("open_approvals") for step in dev_node.api("GET", path)["steps"]), "an approval")
+
+
+def code_blocks(page):
+    """Returns the page's TypeScript blocks by their line numbers."""
+    text = page.read_text()
+    matches = re.finditer(r"^```ts\n(.*?)^```", text, re.DOTALL | re.MULTILINE)
+    return {text.count("\n", 0, match.start()) + 1: match[1] for match in matches}
+
+
+def test_the_archive_has_the_version_of_the_python_package_and_no_dependency(archive):
+    with tarfile.open(archive) as files:
+        manifest = json.load(files.extractfile("package/package.json"))
+    version = tomllib.loads((PROJECT / "Sources/Python/pyproject.toml").read_text())["project"]["version"]
+    assert (archive.name, manifest["version"]) == (f"amas-{version}.tgz", version)
+    assert not {"dependencies", "peerDependencies", "optionalDependencies", "scripts"} & manifest.keys()
+
+
+def test_a_new_project_compiles_and_runs_on_the_oldest_node(project, dev_node, client, tmp_path):
+    typescript.tsc(project)
+    assert "pass 1" in execute(typescript.OLDEST_NODE, project / "dist/agent.test.js", env={}, timeout=TIMEOUT)
+    (tmp_path / "current").symlink_to(project)
+    with running_worker(dev_node, "my_greeter", typescript.OLDEST_NODE, tmp_path / "current/dist/agent.js"):
+        assert client.run("my_greeter", {"name": "Ada"}, timeout=TIMEOUT).data.endswith(", Ada!")
+
+
+def test_the_declarations_and_the_manual_have_no_type_errors(project):
+    for page in [PROJECT / "README.md", *PROJECT.glob("docs/*.md")]:
+        for line, code in code_blocks(page).items():
+            # The global Worker is the browser's.
+            header = "" if 'from "amas"' in code else 'import { Worker } from "amas";'
+            (project / f"{page.name}-{line}.ts").write_text(header + "\n" * line + code)
+    shutil.copy(Path(__file__).with_name("manual.d.ts"), project)
+    shutil.copy(PROJECT / "cluster/benchmarks/workers/with-amas.ts", project)
+    # skipLibCheck would hide an error in the package, such as a reference to a stripped internal type.
+    typescript.tsc(project, "--noEmit", "--skipLibCheck", "false", "--skipDefaultLibCheck")
+
+
+def test_the_browser_declarations_need_no_types_of_node(project):
+    (project / "page.ts").write_text('export * from "amas/browser";')
+    options = {"strict": True, "target": "es2022", "module": "preserve", "types": [], "skipDefaultLibCheck": True}
+    (project / "tsconfig.json").write_text(json.dumps({"compilerOptions": options, "files": ["page.ts"]}))
+    typescript.tsc(project, "--noEmit")
+    execute(typescript.ESBUILD, "page.ts", "--bundle", "--platform=browser", cwd=project)
+
+
+def test_the_example_of_the_manual_runs(project, dev_node, client):
+    assert EXAMPLE.read_text().endswith(next(iter(code_blocks(PROJECT / "docs/workers.md").values())))
+    with running_worker(dev_node, "refund", typescript.NODE, shutil.copy(EXAMPLE, project)):
+        task = client.submit("refund", {"order": "A-17", "prices": [1200, 350]})
+        await_approval(dev_node, task)
+        client.approve(task.id)
+        assert client.wait(task.id, timeout=TIMEOUT).data.startswith("refunded 1550 cents for A-17")
+
+
+def test_the_agent_of_the_tutorial_streams_the_reply_of_a_model(project, dev_node, client):
+    (code,) = code_blocks(PROJECT / "docs/tutorial-typescript.md").values()
+    (project / "agent.ts").write_text(code.replace('"refund"', '"tutorial"'))
+    with running_worker(dev_node, "tutorial", typescript.NODE, project / "agent.ts"):
+        task = client.submit("tutorial", {"order": "A-17"})
+        await_approval(dev_node, task)
+        client.cancel(task.id)
+        assert len(client.stream(task.id).values()) > 1
+
+
+BLOCKING_WORKER = """
+import { Worker } from "amas";
+
+const worker = new Worker("NAME");
+worker.agent("NAME", async (ctx) => {
+  await ctx.step("block", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000));
+  return ctx.attempt;
+});
+worker.run();
+"""
+
+
+@pytest.mark.parametrize(("module_format", "suffix"), [("esm", "mjs"), ("cjs", "cjs")])
+def test_a_minified_bundle_keeps_its_lease_while_it_blocks(project, dev_node, client, tmp_path, module_format, suffix):
+    """That needs the heartbeat thread, whose code a bundler could leave out or rewrite."""
+    name, bundle = f"bundle_{module_format}", tmp_path / f"bundle.{suffix}"
+    (project / "agent.ts").write_text(BLOCKING_WORKER.replace("NAME", name))
+    options = ["--bundle", "--minify", "--keep-names", "--platform=node", f"--format={module_format}"]
+    execute(typescript.ESBUILD, "agent.ts", *options, f"--outfile={bundle}", cwd=project)
+    shutil.rmtree(project)
+    with running_worker(dev_node, name, typescript.OLDEST_NODE, bundle):
+        assert client.run(name, {}, timeout=TIMEOUT).data == 1
