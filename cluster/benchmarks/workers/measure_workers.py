@@ -1,4 +1,4 @@
-"""Runs a three-step Python function on AMAS, on DBOS and on Temporal's development server, in turns."""
+"""Runs a three-step function on AMAS in Python and TypeScript, on DBOS and on Temporal, in turns."""
 
 import contextlib
 import importlib.metadata
@@ -13,14 +13,15 @@ import time
 from collections import defaultdict
 from pathlib import Path
 
-from harness import Cluster, eventually, log, print_figure, running_cluster, send
+from harness import Cluster, eventually, log, print_figure, running_cluster, send, typescript
 from options import arguments
-from workload import LONG_STEPS, QUEUE, SLOTS
+from workload import LONG_STEPS, PAGE_BYTES, QUEUE, SLOTS, STEPS
 
 HERE: Path = Path(__file__).parent
 # By the suffix of their figures: the script and the agent or workflow.
 SIDES: dict[str, tuple[str, str]] = {
     "ours": ("with_amas.py", "three_steps"),
+    "_typescript": ("with-amas.ts", "three_steps"),
     "_dbos": ("with_dbos.py", "three_steps"),
     "": ("with_temporal.py", "Activities"),
     "_local_activities": ("with_temporal.py", "LocalActivities"),
@@ -47,6 +48,10 @@ TEMPORAL_SETTINGS: dict[str, str] = {
 }
 # Lets a server finish its background work before the other one is measured.
 SETTLE_SECONDS: int = 2
+
+
+def script_command(script: str) -> list[str]:
+    return typescript.command(HERE / script) if script.endswith(".ts") else [sys.executable, "-B", str(HERE / script)]
 
 
 def start(stack: contextlib.ExitStack, command: list[str], environment: dict[str, str]) -> None:
@@ -85,7 +90,7 @@ def load(
     script: str, name: str, clients: int, seconds: float, environment: dict[str, str]
 ) -> tuple[float, list[float]]:
     """Returns the tasks per second, and the latencies in milliseconds."""
-    command = [sys.executable, "-B", str(HERE / script), "load", name, str(clients), str(seconds)]
+    command = [*script_command(script), "load", name, str(clients), str(seconds)]
     result = json.loads(subprocess.check_output(command, env=environment, timeout=seconds + 120))
     return len(result["latencies"]) / result["seconds"], sorted(1000 * latency for latency in result["latencies"])
 
@@ -102,7 +107,7 @@ def measure(seconds: int, rounds: int, environment: dict[str, str]) -> dict[str,
             for rank in 50, 99:
                 figures[f"latency_p{rank}"][side].append(latencies[len(latencies) * rank // 100])
             figures[f"throughput_{SLOTS}"][side].append(load(*SIDES[side], SLOTS, seconds, environment)[0])
-            if side in ("ours", "_dbos"):
+            if side in ("ours", "_typescript", "_dbos"):
                 latencies = load(SIDES[side][0], "many_steps", 1, seconds, environment)[1]
                 figures[f"latency_{LONG_STEPS}_checkpoints"][side].append(statistics.median(latencies))
     return figures
@@ -112,11 +117,12 @@ def report(figures: dict[str, dict[str, list[float]]], version: str) -> None:
     dbos = f"DBOS {importlib.metadata.version('dbos')} (in-process, on one PostgreSQL)"
     temporal = f"Temporal {version} development server (one process on SQLite)"
     for suffix in list(SIDES)[1:]:
-        peer_name = dbos if suffix == "_dbos" else temporal
+        peer_name = {"_typescript": "AMAS in Python", "_dbos": dbos}.get(suffix, temporal)
+        our_side, peer_side = (suffix, "ours") if suffix == "_typescript" else ("ours", suffix)
         for name, sides in figures.items():
             if suffix not in sides:
                 continue
-            ours, peer = statistics.median(sides["ours"]), statistics.median(sides[suffix])
+            ours, peer = statistics.median(sides[our_side]), statistics.median(sides[peer_side])
             is_latency = name.startswith("latency")
             unit = "ms" if is_latency else "tasks/s"
             print_figure(f"workers_{name}{suffix}", ours, unit, (peer_name, peer), higher_is_better=not is_latency)
@@ -136,10 +142,11 @@ def main() -> None:
             "AMAS_TOKEN": cluster.key,
             "TEMPORAL_ADDRESS": f"127.0.0.1:{temporal_port}",
             "PEER_DATABASE": cluster.variables["AMAS_PG"],
+            "WORKLOAD": json.dumps({"steps": STEPS, "slots": SLOTS, "longSteps": LONG_STEPS, "pageBytes": PAGE_BYTES}),
             "no_proxy": "127.0.0.1",
         }
-        for script in "with_amas.py", "with_temporal.py":
-            start(stack, [sys.executable, "-B", str(HERE / script), "worker"], environment)
+        for script in "with_amas.py", "with-amas.ts", "with_temporal.py":
+            start(stack, [*script_command(script), "worker"], environment)
         figures = measure(options.seconds, options.rounds, environment)
         check_not_throttled(temporal_port)
         report(figures, version)
