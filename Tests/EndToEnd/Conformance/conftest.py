@@ -29,8 +29,8 @@ def sdk_names(config: pytest.Config) -> list[str]:
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     names = sdk_names(metafunc.config)
-    if "child_sdk" in metafunc.fixturenames:
-        metafunc.parametrize("queue, child_sdk", [("python", names[-1]), (names[-1], "python")], indirect=["queue"])
+    if "other_sdk" in metafunc.fixturenames:
+        metafunc.parametrize("queue, other_sdk", [("python", names[-1]), (names[-1], "python")], indirect=["queue"])
     elif "queue" in metafunc.fixturenames:
         metafunc.parametrize("queue", names, indirect=True)
     elif "sdks" in metafunc.fixturenames:

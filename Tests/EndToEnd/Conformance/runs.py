@@ -118,7 +118,10 @@ class Run:
         return self.client.journal(task_id or self.id, kinds=[kind])
 
     def attempts(self, task_id: str = "") -> list[str]:
-        return [entry["status"] for entry in self.journal("attempt", task_id)]
+        """The statuses, without those of hand-offs that came as their claim ended, and so never reached a worker."""
+        entries = self.journal("attempt", task_id)
+        seen = {report.attempt for report in self.reports if report.task_id == (task_id or self.id)}
+        return [one["status"] for one in entries if one["attempt"] in seen or one["status"] not in ("lost", "released")]
 
     def progress(self) -> dict:
         return self.queue.cluster.api("GET", f"/tasks/{self.id}/progress?consistency=strong")

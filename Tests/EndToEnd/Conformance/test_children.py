@@ -23,9 +23,9 @@ def test_children_start_once_and_are_selected_cancelled_and_joined(run):
     drive_family(run, run.queue.agent_id("child"))
 
 
-def test_a_suspended_parent_joins_children_in_another_language(queue, child_sdk):
+def test_a_suspended_parent_joins_children_in_another_language(queue, other_sdk):
     other = f"{queue.name}_other"
-    queue.start("child", sdk=child_sdk, queue=other)
+    queue.start("child", sdk=other_sdk, queue=other)
     queue.start("parent", child_task_types=[f"{other}_child"], idle_seconds=0)
     run = queue.new_run()
     run.scripts["good"] = run.await_suspension

@@ -29,8 +29,8 @@ def test_retry_later_sets_the_delay(queue):
     run = queue.new_run()
     run.fail("1", "later", times=1, seconds=4)
     run.submit("sequence", TWO, max_attempts=2).finish()
-    first, second = (datetime.fromisoformat(attempt["started_at"]) for attempt in run.journal("attempt"))
-    assert second - first >= timedelta(seconds=4)
+    starts = {attempt["status"]: datetime.fromisoformat(attempt["started_at"]) for attempt in run.journal("attempt")}
+    assert starts["completed"] - starts["failed"] >= timedelta(seconds=4)
 
 
 def test_a_non_retryable_error_fails_the_step_and_a_resume_continues_it(queue):

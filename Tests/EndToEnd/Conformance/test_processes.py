@@ -64,6 +64,8 @@ def drive_through_failover(queue, leader):
     """Yields before the leader dies, and before the time of a lease passes."""
     queue.start("sequence", "mailbox", "model", url=queue.node_urls(first=leader), lease_seconds=LEASE_SECONDS)
     waiting = queue.new_run().submit("mailbox")
+    waiting.send("note", "one")
+    waiting.await_passed("one")
     asking = queue.new_run()
     queue.suite.provider.scripts[asking.title] = Script([lambda _: unique("text ")])
     asking_gate = asking.hold("mark", "draft")
@@ -74,8 +76,8 @@ def drive_through_failover(queue, leader):
     assert storing.finish().data == storing.values(*"012")
     yield
     asking_gate.open()
-    waiting.send("note", "one", "end")
-    assert waiting.finish().data == waiting.values("one")
+    waiting.send("note", "two", "end")
+    assert waiting.finish().data == waiting.values("one", "two")
     assert len(set(asking.finish().data)) == 4
     assert waiting.attempts() == asking.attempts() == storing.attempts() == ["completed"]
     queue.new_run().submit("sequence", {"names": ["one"]}).finish()

@@ -98,3 +98,20 @@ def test_rule_6_a_rename_is_noticed_after_a_kill_inside_the_checkpoint(queue):
     queue.client.move(run.id, "new", force=True)
     assert run.finish("failed")["error_details"]["reason"] == "diverged"
     assert run.acts == ["check", "charge"]
+
+
+def test_rule_6_a_step_does_not_continue_in_another_language(queue, other_sdk):
+    if queue.sdk == "custom":
+        pytest.skip("the Python package does not recognise the checkpoints of a new SDK")
+    deploy(queue, "old")
+    run = queue.new_run().submit("versioned", {"old": OLD, "new": OLD})
+    run.await_suspension()
+    deploy(queue, "new", sdk=other_sdk)
+    with pytest.raises(amas.APIError, match="409 diverged.*language"):
+        queue.client.move(run.id, "new")
+    queue.client.move(run.id, "new", force=True)
+    run.send("note", "go")
+    assert "language" in run.finish("failed").error
+    assert {report.worker for report in run.reports} == {0}
+    queue.client.resume(run.id, version="old")
+    assert run.finish().data["values"] == [*run.values("check", "charge"), "go", run.value("ship")]

@@ -64,12 +64,14 @@ def test_open_waits_survive_a_kill(queue):
     receiving = queue.new_run().submit("mailbox")
     asking = queue.new_run().submit("beside")
     request = asking.await_approval()
-    queue.until(lambda: receiving.journal("wait"), "the wait", 0.3)
+    asking.await_report("act", "slow")
+    receiving.send("note", "one")
+    queue.until(lambda: len(receiving.journal("wait")) == 2, "the second wait", 0.3)
     worker.crash()
     # The dead worker's lease is still valid.
-    receiving.send("note", "one", "end")
+    receiving.send("note", "two", "end")
     queue.start("mailbox", "beside")
-    assert receiving.finish().data == receiving.values("one")
+    assert receiving.finish().data == receiving.values("one", "two")
     queue.client.approve(asking.id, request=request["request"], reason="fine")
     assert asking.finish().data == [asking.value("slow"), "fine"]
     assert receiving.attempts()[0] == asking.attempts()[0] == "lost"
