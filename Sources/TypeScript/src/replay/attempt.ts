@@ -18,6 +18,7 @@ const REVIEW_MILLISECONDS = 100;
 const OTHER_WORK_SECONDS = 600;
 /** Before a long delay, work that has started together with it gets this long. */
 const LONG_DELAY_SECONDS = 5;
+const MOST_WAITS = 1_000;
 const MOST_IDLE_ATTEMPTS = 256;
 /** An agent whose replay is long stays in memory for a multiple of `idleSeconds`. */
 const CALLS_PER_IDLE_PERIOD = 100;
@@ -160,6 +161,9 @@ export class Attempt {
     }
     slots.remove(this);
     const parked = [...this.calls].filter(({ state }) => state === "parked");
-    this.end({ kind: "suspension", waits: parked.map(({ name }) => name) });
+    // An earlier delay wakes the step before the later ones are due.
+    parked.sort((first, second) => first.dueAt - second.dueAt);
+    const needed = parked.filter((_, index) => !parked[index - 1]?.dueAt);
+    this.end({ kind: "suspension", waits: (parked.length > MOST_WAITS ? needed : parked).map(({ name }) => name) });
   }
 }

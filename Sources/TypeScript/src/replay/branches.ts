@@ -2,7 +2,7 @@
 
 import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, moveOn, store } from "./calls.ts";
-import { Cause, currentCause, originOfCall, restartCount } from "./causes.ts";
+import { Cause, consumersOf, currentCause, originOfCall, restartCount } from "./causes.ts";
 import { type Key, labelOf } from "./names.ts";
 import { Branch, type Call, type Level, type Outcome } from "./tree.ts";
 
@@ -30,30 +30,43 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
 
 /**
  * Called when a level's function has returned. A checkpoint that began after the last awaited outcome has lost no race,
- * so the function has only not awaited it. Returns false if the attempt ends before these have finished.
+ * so the function has only not awaited it. Returns nothing if the attempt ends before these have finished, and an error
+ * that no code has looked at in place of the value.
  */
-export async function awaitUnawaited(attempt: Attempt, level: Level): Promise<boolean> {
-  if (!level.hasCalls) return true;
+export async function awaitUnawaited(attempt: Attempt, level: Level, outcome: Outcome): Promise<Outcome | undefined> {
+  if (level.callCount === 0 || "error" in outcome) return outcome;
   const { position } = currentCause(level.id) ?? level.latest;
   const isUnawaited = (call: Call): boolean =>
     call.branch.level === level && !call.abandon && call.position >= position;
   await attempt.settle(() => !attempt.ending && attempt.hasCall(isUnawaited));
-  return !attempt.ending || !attempt.hasCall(isUnawaited);
+  if (attempt.ending && attempt.hasCall(isUnawaited)) return undefined;
+  // The package itself is one consumer.
+  for (const [promise, error] of level.rejections) if (consumersOf(promise) === 1) return { error };
+  return outcome;
 }
 
-export function runBranch<Value>(attempt: Attempt, parent: Branch, name: Key, body: Body<Value>): Promise<Value> {
+export function runBranch<Value>(
+  attempt: Attempt,
+  parent: Branch,
+  name: Key,
+  body: Body<Value>,
+  source: string,
+): Promise<Value> {
   return guarded(attempt, parent, () => {
     const { level, message } = parent;
     const origin = originOfCall(level.latest);
     moveOn(parent, origin);
     const use = parent.branchNames.next(labelOf(name), undefined, origin);
     const branch = new Branch(level, parent, `${use.name}:`);
+    if (parent.cancelledSources.has(source)) branch.isCompensating = false;
+    const isCompensation = branch.isCompensating;
     parent.branches.add(branch);
     return runBody(attempt, branch, body).then((outcome) => {
       const cause = currentCause(level.id);
       use.freeAt = cause?.position ?? 0;
       parent.branches.delete(branch);
       parent.isCompensating ||= "error" in outcome && (branch.isCompensating || isCancellation(outcome));
+      if (branch.isCompensating && !isCompensation) parent.cancelledSources.add(source);
       if (branch.message !== message) parent.message = branch.message;
       if (!parent.isWorking && cause && cause === branch.lastOutcome) parent.lastOutcome = restartCount(cause);
       if ("error" in outcome) throw outcome.error;

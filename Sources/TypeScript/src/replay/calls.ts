@@ -14,6 +14,7 @@ import { type Branch, Call, type Outcome, tick } from "./tree.ts";
 
 /** As many as fit into the `call` of a checkpoint. */
 const MOST_CAUSES = 24;
+const MOST_RACERS = 100;
 const INNER_ERRORS_BYTES = 3 << 10;
 
 export type Content = Pick<Entry, "value" | "error" | "notes">;
@@ -22,6 +23,8 @@ export type Content = Pick<Entry, "value" | "error" | "notes">;
 export interface Operation {
   label: string;
   key?: Key;
+  /** The name and source text of a keyed checkpoint. */
+  source?: string;
   /** Whether the next call of this name may begin before this one has finished. */
   mayOverlap?: boolean;
   /** Called synchronously, unless the call is replayed. */
@@ -58,8 +61,9 @@ export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => P
   }
   promise ??= new Promise((_, reject) => attempt.interrupt(branch.level, reject));
   // The agent may await it only after another call.
-  promise.catch(() => {});
-  return promise;
+  const returned = promise;
+  returned.catch((error) => attempt.caught.has(error) && branch.level.rejections.set(returned, error));
+  return returned;
 }
 
 /** Gives up the branch's earlier waits for a message, which may have lost a race. */
@@ -93,6 +97,7 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   });
   const seconds = Math.round((performance.now() - origin.run.time) / 1_000) || undefined;
   const call = new Call(branch, use, origin, { version: attempt.version, seconds, message: branch.message });
+  if (branch.cancelledSources.has(operation.source ?? "")) call.isCompensating = false;
   if (operation.mayOverlap) use.freeAt = call.position + 1;
   // If this attempt does not give the wait up again, it needs a free name.
   call.wasAbandoned = history.get(call.name)?.notes.isAbandoned ?? false;
@@ -101,7 +106,7 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   branch.calls.add(call);
   attempt.calls.add(call);
   attempt.callCount++;
-  branch.level.hasCalls = true;
+  branch.level.callCount++;
   return call;
 }
 
@@ -208,10 +213,16 @@ export function deliveryOf(
     finish(attempt, call);
     if (!level.isOpen) return;
     const outcome = content.error ? { error } : operation.outcomeOf(content, call);
-    level.latest = new Cause(level.id, level.latest.position + 1, cause);
+    const isCancelled = isCancellation(outcome);
+    level.latest = new Cause(level.id, level.latest.position + 1, cause, call.isCompensating || isCancelled);
     call.use.freeAt ??= level.latest.position;
     branch.message = content.notes.lastMessage ?? branch.message;
-    branch.isCompensating ||= isCancellation(outcome);
+    branch.isCompensating ||= isCancelled;
+    if (isCancelled && operation.source) branch.cancelledSources.add(operation.source);
+    // A loop may go on from a checkpoint that has lost a race against this wait.
+    for (const other of operation.mayOverlap && branch.calls.size <= MOST_RACERS ? branch.calls : []) {
+      if (other.origin.run === call.origin.run) other.use.freeAt ??= level.latest.position;
+    }
     if (!branch.isWorking) branch.lastOutcome = level.latest;
     if (thrown) thrown.delivery = { at: tick(), cause };
     withCause(level.latest, () => call.settle(outcome));

@@ -23,6 +23,10 @@ export class CaughtErrors {
     this.#unhandled.add(thrown);
   }
 
+  has(error: unknown): boolean {
+    return this.#all.has(error);
+  }
+
   /** The errors to which a call may react. A branch that merely continues beside a failed one does not. */
   before(branch: Branch, beganAt: number, cause: string | undefined): Thrown[] {
     return [...this.#unhandled].filter(({ call, delivery }) => {

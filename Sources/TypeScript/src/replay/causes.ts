@@ -15,15 +15,24 @@ export class Cause {
   readonly position: number;
   /** The checkpoint of the outcome; empty for the start. */
   readonly name: string;
-  readonly time: number;
+  time = performance.now();
+  /** Whether the code has got `Cancelled` on its way here. */
+  followsCancellation: boolean;
   /** The unsettled promises that the agent has created since: work outside of checkpoints. */
   openPromises = 0;
 
-  constructor(level: number, position: number, name: string, time = performance.now()) {
+  constructor(level: number, position: number, name: string, followsCancellation = false) {
     this.level = level;
     this.position = position;
     this.name = name;
-    this.time = time;
+    this.followsCancellation = followsCancellation;
+  }
+
+  /** The copy has no open promises. */
+  copy(followsCancellation = this.followsCancellation): Cause {
+    const copy = new Cause(this.level, this.position, this.name, followsCancellation);
+    copy.time = this.time;
+    return copy;
   }
 }
 
@@ -32,19 +41,33 @@ export const INTERNAL = new Cause(0, 0, "");
 
 /** Where a call is made. */
 export interface Origin {
-  /** Undefined in a callback of a timer, or of a queue that other tasks share. */
+  /** Undefined in a timer's callback. In that of a queue that tasks share, it may be of another level. */
   awaited: Cause | undefined;
   /** A copy of it that identifies the synchronous run of code with this call, and passes to what that run starts. */
   run: Cause;
 }
 
-const CREATED = Symbol("amas.created");
-const SETTLED = Symbol("amas.settled");
-const PARENT = Symbol("amas.parent");
-type Tracked = Promise<unknown> & { [CREATED]?: Cause; [SETTLED]?: Cause; [PARENT]?: Tracked | null };
+/** What is known of one promise. */
+interface Trace {
+  created: Cause;
+  settled?: Cause;
+  isDerived: boolean;
+  /** How often it was awaited, or its `then` was called. */
+  consumers: number;
+  parent?: Trace;
+  /** The underived promise that was created last before it. For a member of `Promise.all`, that is the result. */
+  group?: Trace;
+  /** The causes of the members that have settled. */
+  joined?: Cause;
+}
+
+const TRACE = Symbol("amas");
+type Traced = Promise<unknown> & { [TRACE]?: () => Trace };
 
 let awaited: Cause | undefined;
 let current: Cause | undefined;
+let running: Trace | undefined;
+let lastUnderived: Trace | undefined;
 let users = 0;
 let stopHooks: () => void;
 
@@ -73,45 +96,68 @@ export function currentCause(level: number): Cause | undefined {
 }
 
 /** Continues under a copy of the cause that has no open promises. Libraries leave some that never settle. */
-export function restartCount({ level, position, name, time }: Cause): Cause {
-  current = new Cause(level, position, name, time);
+export function restartCount(cause: Cause): Cause {
+  current = cause.copy();
   return current;
+}
+
+/** Call it before throwing a `Cancelled` that is no outcome of a call. */
+export function noteCancellation(): void {
+  current = current?.copy(true);
+}
+
+export function consumersOf(promise: Traced): number | undefined {
+  return promise[TRACE]?.().consumers;
 }
 
 /** `latest` is the last outcome of the call's level. */
 export function originOfCall(latest: Cause): Origin {
-  const known = awaited?.level === latest.level ? awaited : undefined;
-  if (current === awaited || current?.level !== latest.level) {
-    const { position, name, time } = known ?? { ...latest, name: "" };
-    current = new Cause(latest.level, position, name, time);
-  }
-  return { awaited: known, run: current };
+  if (current?.level !== latest.level) current = new Cause(latest.level, latest.position, "", true);
+  else if (current === awaited) current = current.copy();
+  return { awaited, run: current };
 }
 
-function init(promise: Tracked, parent: Tracked | undefined): void {
+/** The cause of code that has awaited both. Nothing passes from one level to another. */
+function join(own: Cause, other: Cause | undefined): Cause {
+  if (other?.level !== own.level) return own;
+  const later = (other.position - own.position || other.serial - own.serial) > 0 ? other : own;
+  return own.followsCancellation === other.followsCancellation || later.followsCancellation ? later : later.copy(true);
+}
+
+function init(promise: Traced, parent: Traced | undefined): void {
+  if (current === INTERNAL) return;
+  const source = parent?.[TRACE]?.();
+  if (source) source.consumers++;
   if (!current) return;
-  promise[CREATED] = current;
-  promise[PARENT] = parent;
-  if (!parent) current.openPromises++;
+  const trace = { created: current, isDerived: Boolean(parent), consumers: 0, parent: source, group: lastUnderived };
+  // Behind a function, it stays out of what `console.log` prints of the promise.
+  promise[TRACE] = (): Trace => trace;
+  if (parent) return;
+  current.openPromises++;
+  lastUnderived = trace;
 }
 
-function settled(promise: Tracked): void {
-  const cause = promise[CREATED];
-  if (!cause || Object.isFrozen(promise)) return;
-  if (promise[PARENT] === undefined) cause.openPromises--;
-  promise[PARENT] = null;
-  promise[SETTLED] = current;
+function settled(promise: Traced): void {
+  const trace = promise[TRACE]?.();
+  if (!trace) return;
+  if (!trace.isDerived && !trace.settled) trace.created.openPromises--;
+  // `Promise.all` wraps a member that is no promise.
+  if (lastUnderived === trace) lastUnderived = trace.group;
+  trace.settled = join(current ?? INTERNAL, running?.group === trace ? trace.joined : undefined);
+  trace.parent = undefined;
+  trace.group = undefined;
 }
 
-function before(promise: Tracked): void {
-  const own = promise[CREATED];
-  const other = promise[PARENT]?.[SETTLED];
-  const isLater = own && other?.level === own.level && (other.position - own.position || other.serial - own.serial) > 0;
-  awaited = isLater ? other : own;
+function before(promise: Traced): void {
+  running = promise[TRACE]?.();
+  awaited = running && join(running.created, running.parent?.settled);
   current = awaited;
+  if (awaited && running?.group) running.group.joined = join(awaited, running.group.joined);
 }
 
 function after(): void {
   awaited = undefined;
   current = undefined;
+  running = undefined;
+  lastUnderived = undefined;
 }

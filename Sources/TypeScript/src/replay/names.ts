@@ -4,6 +4,7 @@ import { inspect } from "node:util";
 import { NonRetryableError } from "../errors.ts";
 import { clean, digest } from "../values/text.ts";
 import type { Cause, Origin } from "./causes.ts";
+import type { StoredPath } from "./stored-path.ts";
 
 export type Key = string | number | bigint;
 
@@ -42,9 +43,11 @@ export function stemOf(name: string): string {
 export class Names {
   readonly #uses = new Map<string, Use>();
   readonly #prefix: string;
+  readonly #path: StoredPath;
   readonly #remedy: string;
 
-  constructor(prefix: string, remedy: string) {
+  constructor(prefix: string, path: StoredPath, remedy: string) {
+    this.#path = path;
     this.#prefix = prefix;
     this.#remedy = remedy;
   }
@@ -55,7 +58,7 @@ export class Names {
     if (last && key !== undefined) {
       throw new NonRetryableError(`"${base}" is used twice in one attempt; give each call its own key`);
     }
-    if (last && !follows(origin, last)) {
+    if (last && !follows(origin, last, this.#path.ahead.size > 0)) {
       throw new NonRetryableError(
         `"${base}" is used by two parallel chains, so a replay could exchange their values. ${this.#remedy}`,
       );
@@ -74,7 +77,10 @@ export class Names {
 }
 
 /** Whether every replay makes the call after the earlier use. */
-function follows({ awaited, run }: Origin, last: Use): boolean {
+function follows({ awaited, run }: Origin, last: Use, isReplaying: boolean): boolean {
   if (last.freeAt === undefined) return false;
-  return !awaited || awaited.position >= last.freeAt || awaited === last.run || run === last.run;
+  // An earlier attempt has passed this check, and the stored order now keeps the calls in sequence.
+  if (isReplaying) return true;
+  if (run === last.run || awaited === last.run) return true;
+  return awaited !== undefined && (awaited.level !== run.level || awaited.position >= last.freeAt);
 }

@@ -87,6 +87,8 @@ export class Order {
     for (const entry of this.path.required) {
       if (this.path.ahead.has(entry)) await this.#awaitCall(entry);
       if (!this.#surroundings.isOpen()) return;
+      // A new call in its place may be the same work under another name.
+      if (this.path.passedOver.has(entry) && this.#newCall) throw this.#divergence(entry);
       const load = this.#reached.get(entry);
       this.#reached.delete(entry);
       if (load) await this.#deliver(load());
@@ -100,20 +102,27 @@ export class Order {
     await new Promise(setImmediate);
     while (this.path.ahead.has(entry) && isOpen()) {
       const isOvertaken = this.path.lastReached > entry.sequence;
-      const newCall = [...this.#held].find(([, isNew]) => isNew)?.[0];
-      const mayBeRemoved = isOvertaken && !isSameVersion && !newCall;
+      const mayBeRemoved = isOvertaken && !isSameVersion && !this.#newCall;
       if (mayBeRemoved && (seconds <= 0 || this.#removedStems.has(stemOf(entry.name)))) {
         this.#removedStems.add(stemOf(entry.name));
         this.path.passOver(entry);
       } else if (seconds <= 0) {
-        throw new Diverged(
-          `the replay has diverged: it got to ${newCall ?? "a later call"} without reaching the stored ` +
-            `"${entry.name}". The code may have changed, or its path depends on something outside checkpoints.`,
-        );
+        throw this.#divergence(entry);
       } else if ((await this.#tick()) && (isOvertaken || this.#held.size > 0) && !isBusy()) {
         seconds -= TICK_SECONDS;
       }
     }
+  }
+
+  get #newCall(): string | undefined {
+    return [...this.#held].find(([, isNew]) => isNew)?.[0];
+  }
+
+  #divergence(entry: Entry): Diverged {
+    return new Diverged(
+      `the replay has diverged: it got to ${this.#newCall ?? "a later call"} without reaching the stored ` +
+        `"${entry.name}". The code may have changed, or its path depends on something outside checkpoints.`,
+    );
   }
 
   /** Returns false early if the agent reaches a stored call. */

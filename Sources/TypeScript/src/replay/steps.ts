@@ -46,13 +46,15 @@ export function idempotencyKey(attempt: Attempt, branch: Branch): string {
 export class Step implements calls.Operation {
   readonly label: string;
   readonly key: Key | undefined;
+  readonly source: string | undefined;
   readonly #attempt: Attempt;
   readonly #body: Body;
   readonly #options: StepOptions;
 
-  constructor(attempt: Attempt, label: string, body: Body, options: StepOptions) {
+  constructor(attempt: Attempt, label: string, body: Body, options: StepOptions, source: string) {
     this.label = label;
     this.key = options.key;
+    this.source = options.key === undefined ? undefined : label + source;
     this.#attempt = attempt;
     this.#body = body;
     this.#options = options;
@@ -106,11 +108,11 @@ export class Step implements calls.Operation {
   async #callOnce(call: Call, level: Level): Promise<Outcome | undefined> {
     const attempt = this.#attempt;
     call.inner = level;
-    const outcome = await runBody(attempt, level.root, this.#body);
-    if ("value" in outcome && !(await awaitUnawaited(attempt, level))) return undefined;
+    const outcome = await awaitUnawaited(attempt, level, await runBody(attempt, level.root, this.#body));
+    if (!outcome) return undefined;
     call.inner = undefined;
     level.isOpen = false;
-    if (!level.hasCalls) return outcome;
+    if (level.callCount === 0) return outcome;
     for (const other of attempt.calls) {
       if (!other.branch.lineage.includes(level.root)) continue;
       other.abandon?.(undefined, "value" in outcome);
@@ -126,7 +128,7 @@ export class Step implements calls.Operation {
     const innerErrors = attempt.caught.take(level.root, "error" in outcome ? outcome.error : undefined);
     if ("error" in outcome) {
       content.error = calls.describeError(attempt, outcome.error, innerErrors);
-      if (!call.hasReadKey && !level.hasCalls) notes.hadNoEffect = true;
+      if (!call.hasReadKey && level.callCount === 0) notes.hadNoEffect = true;
     } else {
       content.value = toTyped(outcome.value ?? null, `the value of the checkpoint "${call.name}"`);
       if (outcome.value === undefined) notes.isVoid = true;

@@ -28,15 +28,18 @@ export class Level {
   /** Writes that are needed only if the level goes on to another call. */
   readonly deferred: (() => Promise<unknown>)[] = [];
   deferredStored?: Promise<unknown>;
-  latest = new Cause(this.id, 0, "");
+  /** The promises of calls and branches that have thrown a stored error, with that error. */
+  readonly rejections = new Map<Promise<unknown>, unknown>();
+  latest: Cause;
   isOpen = true;
-  hasCalls = false;
+  callCount = 0;
 
   constructor(call: Call | undefined, path: StoredPath, surroundings: Surroundings) {
     const outer = call?.branch.level;
     this.call = call;
-    this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "");
+    this.latest = new Cause(this.id, 0, "", call?.isCompensating);
     this.order = new Order(path, { ...surroundings, isOpen: () => this.admitsCalls && surroundings.isOpen() });
+    this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "");
     this.part = new Part(outer?.call && outer.part);
     this.isRetried = Boolean(call?.hasRetryPolicy || outer?.isRetried);
   }
@@ -68,6 +71,11 @@ export class Branch {
   lastOutcome?: Cause;
   /** The digest of the last message that the branch has received. */
   message: string | undefined;
+  /**
+   * The source text of the keyed checkpoints and branches that have thrown `Cancelled`. Another call of the same code is
+   * the next item behind a semaphore, and no compensation.
+   */
+  readonly cancelledSources = new Set<string>();
   /** True once the branch has got `Cancelled`. */
   isCompensating: boolean;
 
@@ -79,10 +87,11 @@ export class Branch {
     this.openedAt = call?.beganAt ?? tick();
     this.callNames = new Names(
       prefix,
+      level.order.path,
       "Give each call a key, as in ctx.step(name, fn, { key: item.id }), " +
         "or run each chain in ctx.branch(item.id, async (ctx) => …).",
     );
-    this.branchNames = new Names(prefix, "Give each ctx.branch its own name.");
+    this.branchNames = new Names(prefix, level.order.path, "Give each ctx.branch its own name.");
     this.message = call ? call.notes.message : parent?.message;
     this.isCompensating = (call ?? parent)?.isCompensating ?? false;
   }
@@ -108,7 +117,7 @@ export class Call {
   readonly beganAt = tick();
   /** How many outcomes its level had returned when it began. */
   readonly position: number;
-  readonly isCompensating: boolean;
+  isCompensating: boolean;
   readonly promise: Promise<unknown>;
   settle: (outcome: Outcome) => void = () => {};
   name: string;
@@ -136,7 +145,7 @@ export class Call {
     this.origin = origin;
     this.notes = notes;
     this.position = branch.level.latest.position;
-    this.isCompensating = branch.isCompensating;
+    this.isCompensating = branch.isCompensating && origin.run.followsCancellation;
     this.promise = new Promise((resolve, reject) => {
       this.settle = (outcome): void => ("error" in outcome ? reject(outcome.error) : resolve(outcome.value));
     });

@@ -1,7 +1,7 @@
 /** Waits: checkpoints whose value the cluster decides. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cancelled } from "../errors.ts";
+import { Cancelled, NonRetryableError } from "../errors.ts";
 import { CALL_SECONDS } from "../transport/flusher.ts";
 import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
@@ -13,7 +13,9 @@ import { Slots } from "./slots.ts";
 import type { Call, Outcome } from "./tree.ts";
 
 const POLL_SECONDS = 1;
-const POLLS_PER_ATTEMPT = 32;
+const DELAY_POLLS = 8;
+const OTHER_POLLS = 32;
+const LONGEST_TIMER_SECONDS = 86_400;
 /** A node with too many waiting requests responds at once. */
 const SHORTEST_POLL_SECONDS = 0.1;
 /** How long a message stays in the mailbox while the branch works on after another outcome, which may have won a race. */
@@ -35,7 +37,8 @@ export interface WaitOptions {
   signal?: AbortSignal;
 }
 
-const polls = new WeakMap<Attempt, Slots>();
+/** Delays have their own connections, because the losers of many races would hold up a message. */
+const polls = new WeakMap<Attempt, { delays: Slots; others: Slots }>();
 
 export class Wait implements calls.Operation {
   readonly mayOverlap = true;
@@ -58,6 +61,13 @@ export class Wait implements calls.Operation {
     options: WaitOptions,
     convert: (value: Json) => unknown,
   ) {
+    // Node marks such a signal only with a private symbol.
+    const timer = Object.getOwnPropertySymbols(options.signal ?? {}).find(
+      ({ description }) => description === "kTimeout",
+    );
+    if (timer && Reflect.get(options.signal ?? {}, timer)) {
+      throw new NonRetryableError("AbortSignal.timeout does not outlast a suspension; use the option timeout");
+    }
     this.label = label;
     this.key = options.key;
     this.#attempt = attempt;
@@ -153,11 +163,17 @@ export class Wait implements calls.Operation {
   /** Returns whether the wait is ready, and leaves its outcome in the cluster. */
   async #poll(call: Call): Promise<boolean> {
     const { lease } = this.#attempt;
-    const slots = polls.get(this.#attempt) ?? new Slots(POLLS_PER_ATTEMPT);
-    polls.set(this.#attempt, slots);
+    const pools = polls.get(this.#attempt) ?? { delays: new Slots(DELAY_POLLS), others: new Slots(OTHER_POLLS) };
+    polls.set(this.#attempt, pools);
+    const left = call.dueAt - lease.elapsed;
+    const slots = left > 0 ? pools.delays : pools.others;
+    const timer =
+      left > 0 ? setTimeout(() => slots.remove(this), Math.min(left, LONGEST_TIMER_SECONDS) * 1_000) : undefined;
+    timer?.unref();
     await slots.acquire(this);
+    clearTimeout(timer);
     try {
-      if (!this.#isWanted(call)) return false;
+      if (!this.#isWanted(call) || (timer && call.dueAt <= lease.elapsed)) return false;
       const start = lease.elapsed;
       const fields = { ...calls.fieldsOf(call), ...this.#conditions, take: false };
       const options = { headers: { prefer: `wait=${POLL_SECONDS}` }, timeoutSeconds: CALL_SECONDS + POLL_SECONDS };

@@ -24,6 +24,8 @@ export class Lease implements Writer {
   isCancelling: boolean;
   /** The report that the next heartbeat carries. */
   progress?: { percent: number; message?: string };
+  /** Runs the listeners of `signal` as the agent's code, so that their errors are attributed to it. */
+  aroundAbort = (abort: () => void): void => abort();
   readonly transport: Transport;
   readonly #flusher: Flusher;
   readonly #controller = new AbortController();
@@ -48,7 +50,7 @@ export class Lease implements Writer {
   }
 
   end(reason: string): void {
-    if (!this.signal.aborted) this.#controller.abort(new Interrupted(reason));
+    if (!this.signal.aborted) this.aroundAbort(() => this.#controller.abort(new Interrupted(reason)));
   }
 
   redact(text: string): string {

@@ -19,6 +19,8 @@ export interface StoredError {
   stack?: string;
   properties: Record<string, Json>;
   cause?: StoredError;
+  /** The first errors of an `AggregateError`. */
+  members?: StoredError[];
 }
 
 /** The cluster's limit is 16 KiB. The rest is for the names of the errors inside the checkpoint. */
@@ -26,6 +28,7 @@ const ERROR_BYTES = 12 << 10;
 const SMALLEST_CAUSE_BYTES = 1 << 10;
 const NAME_BYTES = 128;
 const MOST_CAUSES = 8;
+const SECRET_NAME = /authorization|password|secret|cookie|api.?key|(^|access.?|refresh.?|auth.?)token$|^_header$/i;
 const BUILT_IN = { Error, AggregateError, RangeError, ReferenceError, SyntaxError, TypeError, URIError, DOMException };
 
 export function isError(value: unknown): value is Error {
@@ -57,7 +60,10 @@ export class ErrorClasses {
 
   describe(error: unknown, bytes = ERROR_BYTES): StoredError {
     if (!isError(error)) {
-      const message = fitted(typeof error === "string" ? error : inspect(error), bytes / 3);
+      const message = fitted(
+        typeof error === "string" ? error : inspect(storable(error, bytes), { depth: 0 }),
+        bytes / 3,
+      );
       return { type: typeof error, message, properties: {}, thrown: storable(error, bytes / 2) };
     }
     const stored: StoredError = {
@@ -70,8 +76,12 @@ export class ErrorClasses {
     const properties = { code: Reflect.get(error, "code"), ...error };
     for (const [name, value] of Object.entries(properties)) {
       if (value === undefined || ["name", "message", "stack", "cause", "__proto__"].includes(name)) continue;
-      const json = storable(value, bytes - SMALLEST_CAUSE_BYTES - sizeOf(stored) - sizeOf(name));
+      const json = storable(withoutSecret(name, value), bytes - SMALLEST_CAUSE_BYTES - sizeOf(stored) - sizeOf(name));
       if (json !== undefined) stored.properties[name] = json;
+    }
+    if (error instanceof AggregateError) {
+      const count = Math.max(Math.floor((bytes - sizeOf(stored)) / SMALLEST_CAUSE_BYTES), 0);
+      stored.members = [...error.errors].slice(0, count).map((member) => this.describe(member, SMALLEST_CAUSE_BYTES));
     }
     const rest = bytes - sizeOf(stored);
     if (error.cause !== undefined && rest >= SMALLEST_CAUSE_BYTES) stored.cause = this.describe(error.cause, rest);
@@ -86,6 +96,12 @@ export class ErrorClasses {
     }
     const error = new Error(stored.message, stored.cause && { cause: this.restore(stored.cause) });
     error.stack = stored.stack;
+    if (stored.members)
+      Reflect.set(
+        error,
+        "errors",
+        stored.members.map((member) => this.restore(member)),
+      );
     for (const [name, value] of Object.entries(stored.properties)) Reflect.set(error, name, fromTyped(value));
     return Object.setPrototypeOf(error, prototype);
   }
@@ -110,6 +126,11 @@ export class ErrorClasses {
   }
 }
 
+/** The error of an HTTP client often has the credentials of its request. */
+function withoutSecret(name: string, value: unknown): unknown {
+  return typeof value === "string" && SECRET_NAME.test(name) ? "[redacted]" : value;
+}
+
 function sizeOf(value: unknown): number {
   return Buffer.byteLength(stringify(value));
 }
@@ -124,7 +145,7 @@ function fitted(text: string, bytes: number): string {
 function storable(value: unknown, bytes: number): Json | undefined {
   for (const select of [(): unknown => value, (): unknown => primitivesOf(value)]) {
     try {
-      const json = toTyped(select(), "the property");
+      const json = JSON.parse(JSON.stringify(toTyped(select(), "the property"), withoutSecret));
       if (sizeOf(json) <= bytes) return json;
     } catch {
       // The error is stored without it.

@@ -6,6 +6,7 @@ import { Cancelled, NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
 import { isPatched, runBranch } from "../replay/branches.ts";
 import { type Operation, perform } from "../replay/calls.ts";
+import { noteCancellation } from "../replay/causes.ts";
 import { type Key, labelOf } from "../replay/names.ts";
 import { Step, type StepOptions } from "../replay/steps.ts";
 import type { Branch } from "../replay/tree.ts";
@@ -15,7 +16,7 @@ import type { Task } from "../values/task.ts";
 import { clean } from "../values/text.ts";
 import type { LogLevel } from "./log.ts";
 import * as operations from "./operations.ts";
-import { branchOf, keyOf, type Place, places, refuse } from "./place.ts";
+import { branchOf, keyOf, type Place, refuse, runAt, runningPlace } from "./place.ts";
 import { TaskContext } from "./task-context.ts";
 import { describeToolCall } from "./tool-calls.ts";
 import { readUpload, saveUpload } from "./uploads.ts";
@@ -28,13 +29,13 @@ export type Action<Value, Parameters = Json> = (ctx: Context<Parameters>) => Val
 
 /** The context of the running agent, branch or checkpoint. */
 export function current(): Context {
-  const place = places.getStore();
+  const place = runningPlace();
   if (!place) throw new Error("current() was called outside of an agent");
   return new Context(place);
 }
 
 export function enter<Value>(place: Place, action: Action<Value>): Value | PromiseLike<Value> {
-  return places.run(place, action, new Context(place));
+  return runAt(place, () => action(new Context({ ...place, isUncertain: false })));
 }
 
 export class Context<Parameters = Json> extends TaskContext<Parameters> {
@@ -116,13 +117,14 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
       if (typeof action !== "function") throw new NonRetryableError(`ctx.step("${name}", …) needs a function`);
       operations.checkOptions("ctx.step", options, ["key", "retry", "tool"]);
       operations.checkOptions("retry", options.retry ?? {}, ["attempts", "backoffSeconds", "maxBackoffSeconds", "on"]);
-      return new Step(this.#attempt, labelOf(name), body, options);
+      return new Step(this.#attempt, labelOf(name), body, options, String(action));
     });
   }
 
   /** Runs one of several parallel chains. Its calls are named `NAME:call`, and are counted by themselves. */
   branch<Value>(name: Key, action: Action<Value, Parameters>): Promise<Value> {
-    return runBranch(this.#attempt, branchOf(this.#place), name, (branch) => enter({ ...this.#place, branch }, action));
+    const body = (branch: Branch): Value | PromiseLike<Value> => enter({ ...this.#place, branch }, action);
+    return runBranch(this.#attempt, branchOf(this.#place), name, body, String(action));
   }
 
   /** A checkpoint that chats show as a tool call: its name, and with `public` its input and result. */
@@ -219,6 +221,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     for (let left = seconds; left > 0; left = end - lease.elapsed) {
       if (lease.isCancelling && branch.level.call && !branch.isCompensating) {
         branch.isCompensating = true;
+        noteCancellation();
         throw new Cancelled();
       }
       await sleep(Math.min(left, CANCELLATION_CHECK_SECONDS) * 1_000);

@@ -64,13 +64,19 @@ export class Turn {
 
   /** Runs a checkpoint's function, and fails the turn if that has changed the state in place. */
   async watching<Value>(action: () => Value | PromiseLike<Value>): Promise<Value> {
-    const outsideActivity = (): number => this.#uses + (this.#attempt.top?.latest.position ?? 0);
-    const before = { state: encodeState(this.#state), activity: outsideActivity() };
+    const uses = this.#uses;
+    const whole = encodeState(this.#state);
+    const members = Object.values(this.#state);
+    const encodedMembers = encodeState(members);
     try {
       return await action();
     } finally {
-      const isChanged = outsideActivity() === before.activity && encodeState(this.#state) !== before.state;
-      if (isChanged || this.#isCopyChanged()) this.#refuse("ctx.state");
+      // A parallel branch may assign to `ctx.state`. Who has changed a value in place cannot be known.
+      const isAssigned = this.#uses === uses && encodeState(this.#state) !== whole;
+      if (isAssigned || this.#isCopyChanged()) this.#refuse("ctx.state");
+      if (encodeState(members) !== encodedMembers) {
+        this.#refuse("ctx.state", " Beside a running checkpoint, assign a new value instead of changing one in place.");
+      }
     }
   }
 
@@ -98,8 +104,8 @@ export class Turn {
     if (this.#isInCheckpoint()) this.#refuse(subject);
   }
 
-  #refuse(subject: string): never {
-    const error = new NonRetryableError(`${subject} is read-only inside a checkpoint, ${REMEDY}`);
+  #refuse(subject: string, advice = ""): never {
+    const error = new NonRetryableError(`${subject} is read-only inside a checkpoint, ${REMEDY}${advice}`);
     this.#attempt.fail(error);
     throw error;
   }

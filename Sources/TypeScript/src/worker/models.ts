@@ -3,8 +3,18 @@
 import { randomUUID } from "node:crypto";
 import { Interrupted, NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
-import { type Branch, tick } from "../replay/tree.ts";
+import { noteCancellation } from "../replay/causes.ts";
+import { type Branch, type Level, tick } from "../replay/tree.ts";
 import { digest } from "../values/text.ts";
+
+/** With the same idempotency key, a request gets the same response. */
+interface Sent {
+  key: string;
+  level: Level;
+  /** How many calls the level had made before it. */
+  callCount: number;
+  hasFailed: boolean;
+}
 
 export class ModelCalls {
   /** It stays the same during the attempt, whichever node serves a call. */
@@ -12,8 +22,8 @@ export class ModelCalls {
   /** A cancellation that a framework has caught as the error of a tool. The next call throws it. */
   cancellation?: unknown;
   readonly #attempt: Attempt;
-  /** The cluster may have stored a response that the agent never got. A retry must get that one, as a replay will. */
-  readonly #undeliveredKeys = new Map<string, string[]>();
+  /** Equal requests of one branch, in order. */
+  readonly #sent = new Map<string, Sent[]>();
 
   constructor(attempt: Attempt) {
     this.baseUrl = `${attempt.lease.transport.url}/v1`;
@@ -24,7 +34,10 @@ export class ModelCalls {
     const attempt = this.#attempt;
     const { cancellation } = this;
     this.cancellation = undefined;
-    if (cancellation) throw cancellation;
+    if (cancellation) {
+      noteCancellation();
+      throw cancellation;
+    }
     if (attempt.ending && !branch.level.call) throw new Interrupted("the attempt has ended");
     attempt.caught.markHandled(attempt.caught.before(branch, tick(), undefined));
     const response = await this.#send(branch, request);
@@ -65,15 +78,24 @@ export class ModelCalls {
 
   /** Names the place of the call. Returns a function that keeps its idempotency key for a retry. */
   #label(branch: Branch, headers: Record<string, string>, body: Uint8Array): () => void {
+    const { level } = branch;
     const identity = branch.prefix + digest(body);
-    const keys = this.#undeliveredKeys.get(identity) ?? [];
-    const key = headers["idempotency-key"] ?? keys.shift() ?? randomUUID();
-    this.#undeliveredKeys.set(identity, keys);
+    const equal = this.#sent.get(identity) ?? [];
+    // The cluster may have stored the response to a failed request, which a replay will get. And the next try of a
+    // checkpoint needs the responses that have led to its stored calls.
+    const repeated = equal.findIndex(
+      (sent) => sent.hasFailed || (sent.level !== level && sent.level.callCount > sent.callCount),
+    );
+    const index = repeated < 0 ? equal.length : repeated;
+    const key = equal[index]?.key ?? headers["idempotency-key"] ?? randomUUID();
+    const sent = { key, level, callCount: level.callCount, hasFailed: false };
+    equal[index] = sent;
+    this.#sent.set(identity, equal);
     headers["idempotency-key"] = key;
-    headers["x-amas-checkpoint"] = encodeURIComponent(branch.level.call?.name ?? "");
-    headers["x-amas-branch"] = digest(branch.prefix);
+    headers["x-amas-checkpoint"] = encodeURIComponent(level.call?.name ?? "");
+    headers["x-amas-branch"] = digest(`${index} ${branch.prefix}`);
     return () => {
-      if (!keys.includes(key)) keys.push(key);
+      sent.hasFailed = true;
     };
   }
 }

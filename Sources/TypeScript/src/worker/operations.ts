@@ -63,7 +63,7 @@ export function checkOptions(subject: string, options: object, known: string[]):
 
 export function delay(attempt: Attempt, when: When, options: WaitOptions): Wait {
   checkOptions("ctx.delay", options, ["key", "signal"]);
-  return new Wait(attempt, "(delay)", timeoutOf(when), options, () => undefined);
+  return new Wait(attempt, "(delay)", timeoutOf(when ?? null), options, () => undefined);
 }
 
 export function receive(attempt: Attempt, topic: string, options: ReceiveOptions): Wait {
@@ -128,7 +128,7 @@ function identified(attempt: Attempt, label: string, route: string, request: obj
   return new Command(attempt, label + content, route, request, key);
 }
 
-function timeoutOf(when: When | undefined): Conditions {
+function timeoutOf(when: When | null | undefined): Conditions {
   if (when === undefined) return {};
   if (when instanceof Date && when.toJSON()) return { until: when.toJSON() };
   if (typeof when === "number" && Number.isFinite(when)) return { seconds: Math.max(0, when) };

@@ -3,9 +3,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
-import { stemOf } from "../replay/names.ts";
 import { idempotencyKey } from "../replay/steps.ts";
-import type { Branch, Call, Level } from "../replay/tree.ts";
+import type { Branch, Call } from "../replay/tree.ts";
 import type { Turn } from "./conversation.ts";
 import type { JournalLog, Logger } from "./log.ts";
 import type { ModelCalls } from "./models.ts";
@@ -18,12 +17,29 @@ export interface Place {
   models: ModelCalls;
   journal: JournalLog;
   logger: Logger | null;
+  /** True if only `AsyncLocalStorage` has found it. */
+  isUncertain?: boolean;
 }
 
 export const places = new AsyncLocalStorage<Place>();
 
-/** The levels whose key an outer context has returned before the present run of code. */
-const readThroughOuter = new WeakSet<Level>();
+/** The function that runs before its first `await`. Only there is the place certain. */
+let starting: Place | undefined;
+
+export function runAt<Value>(place: Place, action: () => Value): Value {
+  const outer = starting;
+  starting = place;
+  try {
+    return places.run(place, action);
+  } finally {
+    starting = outer;
+  }
+}
+
+export function runningPlace(): Place | undefined {
+  const place = places.getStore();
+  return place && { ...place, isUncertain: place !== starting };
+}
 
 /** A context works for the running code if that is inside it, and otherwise for its own branch. */
 export function branchOf(own: Place): Branch {
@@ -34,22 +50,20 @@ export function branchOf(own: Place): Branch {
 /** A queue may call one checkpoint's callback in the context of another. That must never give both the same key. */
 export function keyOf(own: Place): string {
   const { attempt } = own;
-  const running = places.getStore()?.branch;
   const branch = branchOf(own);
   const { level } = branch;
-  const isOuter = level !== own.branch.level;
-  const isLost = !running?.lineage.includes(own.branch) && !level.call && attempt.hasCall(({ inner }) => !!inner);
-  const isRival = (other: Call): boolean =>
-    Boolean(other.inner) && !other.hasReadKey && stemOf(other.name) === stemOf(level.call?.name ?? "");
-  if (isLost || (isOuter && (!level.isOpen || (readThroughOuter.has(level) && attempt.hasCall(isRival))))) {
-    throw refuse(
-      attempt,
-      "ctx.idempotencyKey was read in code that may belong to another checkpoint. " +
-        "Use the function's own context: ctx.step(name, (ctx) => … ctx.idempotencyKey …).",
-    );
+  const isRival = ({ inner }: Call): boolean =>
+    inner !== undefined && !branch.lineage.includes(inner.root) && inner.root.lineage.includes(own.branch);
+  const isOwnCode = level.call && places.getStore()?.branch === own.branch;
+  const isOnlyCandidate = (): boolean => (level.isOpen || level === own.branch.level) && !attempt.hasCall(isRival);
+  if (branch === starting?.branch || (!own.isUncertain && (isOwnCode || isOnlyCandidate()))) {
+    return idempotencyKey(attempt, branch);
   }
-  if (isOuter) queueMicrotask(() => readThroughOuter.add(level));
-  return idempotencyKey(attempt, branch);
+  throw refuse(
+    attempt,
+    "idempotencyKey was read in code that may belong to another checkpoint. Use the function's own context, as in " +
+      "ctx.step(name, async (ctx) => …), or call current() before the function's first await.",
+  );
 }
 
 /** Fails the step, even if the agent catches the returned error. */

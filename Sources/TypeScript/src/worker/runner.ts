@@ -93,6 +93,7 @@ export class Runner {
       if (attempt.ending) return;
       const prepared = await this.#prepare(attempt);
       place = prepared;
+      lease.aroundAbort = (abort): void => places.run(prepared, abort);
       await withCause(prepared.branch.level.latest, () => this.#runAgent(prepared));
     };
     start().catch((error) => attempt.fail(error));
@@ -145,10 +146,11 @@ export class Runner {
     const agent = this.#settings.agents.get(job.agent);
     if (!agent || attempt.ending) return attempt.end({ kind: "release" });
     checkJob(agent, job);
-    const outcome = await runBody(attempt, branch, () => enter(place, agent.run));
+    const outcome = await awaitUnawaited(attempt, level, await runBody(attempt, branch, () => enter(place, agent.run)));
+    if (!outcome) return;
     if ("error" in outcome) throw outcome.error;
     if (place.models.cancellation) throw place.models.cancellation;
-    await Promise.all([awaitUnawaited(attempt, level), level.order.afterReplay("the end of the agent", true)]);
+    await level.order.afterReplay("the end of the agent", true);
     attempt.end(job.dry_replay ? { kind: "end of dry replay" } : { kind: "result", value: outcome.value });
   }
 

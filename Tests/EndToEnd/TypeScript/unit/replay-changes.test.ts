@@ -17,6 +17,7 @@ const changes = [
   { before: ["a", "?"], after: ["x", "?"], effects: "a", missing: "a" },
   { before: ["a", "?"], after: ["a", "x", "?"], effects: "a", missing: "(receive) go" },
   { before: [["a", "b", "?"]], after: [["x", "b", "?"]], effects: "ab", missing: "a" },
+  { before: ["a", "?"], after: [["x", "?"]], effects: "a", missing: "a" },
   { before: ["a", "?"], after: ["a"], effects: "a", missing: "(receive) go" },
 ];
 

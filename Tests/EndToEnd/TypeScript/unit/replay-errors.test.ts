@@ -99,7 +99,30 @@ test("nested checkpoints keep their place in the stream through retries and cras
   }
 });
 
+test("a stored error has the members of a group, and no credentials", async () => {
+  const refused = Object.assign(new Declined("no"), { config: { headers: { Authorization: "Bearer 1" } } });
+  const agent = (ctx) =>
+    ctx.step("call", () => Promise.any([Promise.reject(refused)])).catch((error) => error.errors[0].message);
+  assert.equal(await resultOf(agent), "no");
+  const config = await resultOf((ctx) =>
+    ctx.step("call", () => Promise.reject(refused)).catch((error) => error.config),
+  );
+  assert.deepEqual(config, { headers: { Authorization: "[redacted]" } });
+});
+
+test("a turn fails if the slower of two checkpoints changes its state", async () => {
+  const { env } = await start(() => {});
+  const agent = (ctx) => {
+    const cart = [];
+    ctx.state.cart = cart;
+    return Promise.all([ctx.step("quick", () => 1), ctx.step("slow", () => sleep(50).then(() => cart.push(1)))]);
+  };
+  await assert.rejects(env.add("chat", agent, { conversation: true }).conversation("chat", "a").ask(1), /read-only/);
+});
+
 const mistakes = [
+  [(ctx) => void ctx.step("call", failing(1)), /declined/],
+  [(ctx) => ctx.receive("a", { signal: AbortSignal.timeout(9_000) }), /use the option timeout/],
   [(ctx) => ctx.emit("a"), /only in a running checkpoint/],
   [(ctx) => ctx.step("call", Promise.resolve()), /needs a function/],
   [(ctx) => ctx.step("call", () => 1, { retries: 3 }), /no option retries/],

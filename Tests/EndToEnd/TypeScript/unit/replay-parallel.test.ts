@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { current } from "amas";
 import { assertFails, limiter, resultOf, start } from "./replay-support.ts";
 
 const PARALLEL = /two parallel chains.*key.*ctx\.branch/;
@@ -18,7 +19,10 @@ const sequences = {
   "after a timer": (step) => sleep(1).then(step),
   "before a timer": (step) => step().then((value) => sleep(1, value)),
   "beside a timer": async (step) => (await Promise.all([step(), sleep(10)]))[0],
-  "in a timer": (step) => new Promise((resolve) => setTimeout(() => resolve(step()))),
+  "beside a slower chain": async (step, ctx) => {
+    const slower = ctx.branch("other", (ctx) => ctx.step("quick", () => 0).then(() => sleep(40)));
+    return (await Promise.all([slower, null, sleep(10).then(step)]))[2];
+  },
   "through a callback": (step) =>
     new Promise((resolve, reject) => step().then((value) => setTimeout(resolve, 1, value), reject)),
   "through a semaphore": limiter(1),
@@ -34,7 +38,7 @@ for (const [name, call] of Object.entries(sequences)) {
   test(`a loop can repeat a name ${name}`, async () => {
     const agent = async (ctx) => {
       const values = [];
-      for (const item of [1, 2, 3]) values.push(await call(() => ctx.step("page", () => item)));
+      for (const item of [1, 2, 3]) values.push(await call(() => ctx.step("page", () => item), ctx));
       return values;
     };
     assert.deepEqual(await resultOf(agent, { interrupt: true }), [1, 2, 3]);
@@ -156,4 +160,61 @@ test("replays do not store a given-up wait again and again", async () => {
   const race = (ctx) => Promise.race([ctx.receive("a"), ctx.step("winner", () => sleep(5))]).then(() => sleep(30));
   const { run } = await start((ctx) => ctx.step("race", race), { interrupt: true });
   assert.equal(run.status, "completed");
+});
+
+test("one name in the callbacks of timers is an error", () => {
+  const later = (delay, action) => new Promise((resolve) => setTimeout(() => resolve(action()), delay));
+  return assertFails(
+    (ctx) => Promise.all([1, 200].map((delay) => later(delay, () => ctx.step("page", () => 1)))),
+    PARALLEL,
+  );
+});
+
+test("current() has the key only where its checkpoint is certain", () =>
+  assertFails((ctx) => ctx.step("pay", () => sleep(1).then(() => current().idempotencyKey)), /first await/));
+
+test("the outer context has the key of its only running checkpoint", async () => {
+  const agent = (outer) => outer.step("pay", (ctx) => sleep(1).then(() => outer.idempotencyKey === ctx.idempotencyKey));
+  assert.equal(await resultOf(agent), true);
+});
+
+test("a loop goes on from a checkpoint that has timed out", async () => {
+  const agent = async (ctx) => {
+    await Promise.race([ctx.step("fetch", (ctx) => ctx.sleep(600)), ctx.delay(0)]);
+    return ctx.step("fetch", () => "second");
+  };
+  assert.equal(await resultOf(agent, { interrupt: true }), "second");
+});
+
+const itemsAfterCancellation = (ctx) => ctx.step("list", (ctx) => ctx.delay(600).catch(() => [1, 2, 3]));
+const fanOuts = {
+  "keyed chains": (ctx, book) => [
+    ctx.delay(600),
+    ctx.step("quote", (ctx) => ctx.delay(600).catch(() => sleep(50))).then(() => ctx.step("book", book, { key: 1 })),
+  ],
+  "keyed checkpoints behind a semaphore": async (ctx, book, limit) =>
+    (await itemsAfterCancellation(ctx)).map((key) => limit(() => ctx.step("book", book, { key }))),
+  "branches behind a semaphore": async (ctx, book, limit) =>
+    (await itemsAfterCancellation(ctx)).map((key) => limit(() => ctx.branch(key, (ctx) => ctx.step("book", book)))),
+};
+for (const [name, fanOut] of Object.entries(fanOuts)) {
+  test(`after a cancellation, ${name} start nothing but the compensation`, async () => {
+    const effects = [];
+    const agent = async (ctx) => {
+      await Promise.allSettled(await fanOut(ctx, () => effects.push("book"), limiter(1)));
+      await Promise.all(
+        [1, 2].map((key) => ctx.branch(`undo ${key}`, (ctx) => ctx.step("undo", () => effects.push("undo")))),
+      );
+    };
+    const { run } = await start(agent, {}, { cancelGraceSeconds: 60 });
+    await run.cancel();
+    assert.deepEqual(effects, ["undo", "undo"]);
+  });
+}
+
+test("delays that have lost their races do not hold up a message", async () => {
+  const agent = (ctx) => Promise.race([...Array.from({ length: 3_000 }, () => ctx.delay(3_600)), ctx.receive("a")]);
+  const { run } = await start(agent, { interrupt: "end" });
+  await run.send("a", 1);
+  assert.equal(await run.result(), 1);
 });

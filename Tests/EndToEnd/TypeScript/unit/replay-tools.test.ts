@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { test } from "node:test";
 import { Cancelled, current, durableTools, RetryLater } from "amas";
-import { assertFails, failing, start } from "./replay-support.ts";
+import { assertFails, failing, retry, start } from "./replay-support.ts";
 
 const definition = { replayModelCalls: true, cancelGraceSeconds: 60 };
 
@@ -15,8 +17,9 @@ test("each call of a tool runs once, also with repeated IDs", async () => {
   const tool = {
     description: "counts",
     async *execute(input) {
+      const ctx = current();
       yield "working";
-      yield [input, keys.push(current().idempotencyKey)];
+      yield [input, keys.push(ctx.idempotencyKey)];
     },
   };
   const agent = async (ctx) => {
@@ -49,3 +52,40 @@ test("no tool runs after a cancellation, and the next model call throws it", asy
 });
 
 test("tools need replayed model calls", () => assertFails((ctx) => durableTools(ctx, {}), /replayModelCalls: true/));
+
+/** The model responds with one header of each request. */
+async function headersOf(context, name, agent) {
+  const server = createServer((request, response) => response.end(request.headers[name])).listen(0, "127.0.0.1");
+  context.after(() => server.close());
+  await once(server, "listening");
+  const headers = [];
+  const ask = async (ctx, body) => {
+    const response = await ctx.fetch(`${ctx.baseUrl}/responses`, { method: "POST", body });
+    headers.push(await response.text());
+  };
+  const modelsUrl = `http://127.0.0.1:${server.address().port}`;
+  await (await start((ctx) => agent(ctx, ask), { modelsUrl }, definition)).run.result();
+  return headers;
+}
+
+test("equal parallel model requests are told apart", async (context) => {
+  const branches = await headersOf(context, "x-amas-branch", (ctx, ask) => Promise.all([ask(ctx, "1"), ask(ctx, "1")]));
+  assert.equal(new Set(branches).size, 2);
+});
+
+test("a retry gets the responses that have led to a tool again, and a new last one", async (context) => {
+  const validate = failing(1);
+  const keys = await headersOf(context, "idempotency-key", (ctx, ask) => {
+    const reply = async (ctx) => {
+      await ask(ctx, "1");
+      await ctx.step("tool", () => 1);
+      await ask(ctx, "2");
+      validate();
+    };
+    return ctx.step("reply", reply, { retry });
+  });
+  assert.deepEqual(
+    keys.map((key) => keys.indexOf(key)),
+    [0, 1, 0, 3],
+  );
+});
