@@ -16,7 +16,7 @@ suite_names() {
 }
 
 suite_needs_amas() { [ "$1" != Scripts ]; }
-suite_needs_simulator() { [[ $1 =~ ^(Clocks|Conformance|Dashboard|Models|Recovery|TypeScript|Workers)$ ]]; }
+suite_needs_simulator() { [[ $1 =~ ^(Clocks|Dashboard|Models|Recovery|TypeScript|Workers)$ ]]; }
 
 # The coding agents would call their vendors, so their suite gets loopback only. usage: isolated SUITE COMMAND...
 isolated() {

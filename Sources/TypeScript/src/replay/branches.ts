@@ -37,12 +37,16 @@ export async function awaitUnawaited(attempt: Attempt, level: Level, outcome: Ou
   if (level.callCount === 0 || "error" in outcome) return outcome;
   const { position } = currentCause(level.id) ?? level.latest;
   const isUnawaited = (call: Call): boolean =>
-    call.branch.level === level && !call.abandon && call.position >= position;
+    call.branch.level === level && !call.abandon && (call.position >= position || isIgnored(call.promise));
   await attempt.settle(() => !attempt.ending && attempt.hasCall(isUnawaited));
   if (attempt.ending && attempt.hasCall(isUnawaited)) return undefined;
-  // The package itself is one consumer.
-  for (const [promise, error] of level.rejections) if (consumersOf(promise) === 1) return { error };
+  for (const [promise, error] of level.rejections) if (isIgnored(promise)) return { error };
   return outcome;
+}
+
+/** The package itself is one consumer. */
+function isIgnored(promise: Promise<unknown>): boolean {
+  return consumersOf(promise) === 1;
 }
 
 export function runBranch<Value>(

@@ -11,6 +11,8 @@ import type { StoredPath } from "./stored-path.ts";
 /** How long a replay waits for a missing call. Unchanged code is more likely slow than on another path. */
 const OTHER_VERSION_SECONDS = 5;
 const SAME_VERSION_SECONDS = 20;
+/** How much longer unchanged code may take while it wants to do nothing new. The attempt is then retried. */
+const OVERTAKEN_SECONDS = 280;
 /** Ticks are counted instead of time, so that a blocked event loop does not end that wait. */
 const TICK_SECONDS = 0.1;
 
@@ -106,7 +108,9 @@ export class Order {
       if (mayBeRemoved && (seconds <= 0 || this.#removedStems.has(stemOf(entry.name)))) {
         this.#removedStems.add(stemOf(entry.name));
         this.path.passOver(entry);
-      } else if (seconds <= 0) {
+      } else if (seconds <= -OVERTAKEN_SECONDS && !this.#newCall) {
+        throw new Error(`the replay has not reached the stored "${entry.name}"; it may be waiting for a lock`);
+      } else if (seconds <= 0 && (this.#newCall || !isSameVersion)) {
         throw this.#divergence(entry);
       } else if ((await this.#tick()) && (isOvertaken || this.#held.size > 0) && !isBusy()) {
         seconds -= TICK_SECONDS;

@@ -151,7 +151,8 @@ export class MemoryTransport implements Transport {
       wait.decision = { kind: "approval", approved: true, decided_by: "test", reason: wait.approval.subject };
     }
     const value = task.outcomeOf(wait, this.#cluster.now);
-    if (!value || request.take === false) return { ready: Boolean(value), value: null };
+    const secondsLeft = wait.deadline < Infinity ? Math.max(wait.deadline - this.#cluster.now, 0) / 1_000 : null;
+    if (!value || request.take === false) return { ready: Boolean(value), value: null, seconds_left: secondsLeft };
     task.mailbox = task.mailbox.filter(({ message }) => message !== value);
     if (value.kind === "message") task.failures = 0;
     this.#store(task, request, { value });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { start } from "./replay-support.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { resultOf, start } from "./replay-support.ts";
 
 /** A plan is a list of names. An inner list runs in parallel, and `?` is a wait. */
 function agentOf(plan, effects) {
@@ -22,6 +23,17 @@ const changes = [
 ];
 
 describe("changed code", { concurrency: true }, () => {
+  test("unchanged code that is only slow does not diverge", async () => {
+    const agent = (ctx) => {
+      const first = async () => {
+        if (ctx.attempt > 1) await sleep(22_000);
+        return ctx.step("a", () => 1);
+      };
+      return Promise.all([first(), ctx.step("b", () => sleep(50, 2))]);
+    };
+    assert.deepEqual(await resultOf(agent, { version: "1", interrupt: "end" }), [1, 2]);
+  });
+
   for (const { before, after, effects, missing } of changes) {
     test(`${JSON.stringify(before)} becomes ${JSON.stringify(after)}`, async () => {
       const seen = [];

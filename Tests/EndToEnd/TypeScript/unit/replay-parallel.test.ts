@@ -136,10 +136,11 @@ test("the loser of a race does not suspend an agent that works", async () => {
 
 test("the result waits for a chain that was not awaited, but not for the loser of a race", async () => {
   const { run } = await start(async (ctx) => {
+    void ctx.step("ignored", () => sleep(200, 0));
     await Promise.race([ctx.step("hung", () => new Promise(() => {})), ctx.step("quick", () => 1)]);
     void ctx.step("first", () => sleep(10, 2)).then(() => ctx.step("second", () => 3));
   });
-  assert.deepEqual([run.status, run.checkpoints], ["completed", { quick: 1, first: 2, second: 3 }]);
+  assert.deepEqual([run.status, run.checkpoints], ["completed", { ignored: 0, quick: 1, first: 2, second: 3 }]);
 });
 
 test("a checkpoint waits for the inner ones that it has not awaited", async () => {
