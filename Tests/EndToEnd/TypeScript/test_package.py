@@ -139,3 +139,22 @@ def test_a_minified_bundle_keeps_its_lease_while_it_blocks(project, dev_node, cl
     shutil.rmtree(project)
     with running_worker(dev_node, name, typescript.OLDEST_NODE, bundle):
         assert client.run(name, {}, timeout=TIMEOUT).data == 1
+
+
+THROWING_LISTENER = """
+import { Worker } from "amas";
+
+const worker = new Worker("listener");
+worker.agent("listener", (ctx) => {
+  ctx.signal.addEventListener("abort", () => Promise.reject(new Error("cannot release the connection")));
+  return process.pid;
+});
+await worker.run();
+"""
+
+
+def test_the_error_of_a_listener_does_not_stop_the_worker(project, dev_node, client):
+    program = project / "listener.mjs"
+    program.write_text(THROWING_LISTENER)
+    with running_worker(dev_node, "listener", typescript.NODE, program):
+        assert len({client.run("listener", {}, timeout=TIMEOUT).data for _ in range(3)}) == 1

@@ -28,7 +28,8 @@ const ERROR_BYTES = 12 << 10;
 const SMALLEST_CAUSE_BYTES = 1 << 10;
 const NAME_BYTES = 128;
 const MOST_CAUSES = 8;
-const SECRET_NAME = /authorization|password|secret|cookie|api.?key|(^|access.?|refresh.?|auth.?)token$|^_header$/i;
+const SECRET_NAME =
+  /authorization|password|secret|cookie|api.?key|-(key|token)$|(^|access.?|refresh.?|auth.?)token$|^_header$/i;
 const BUILT_IN = { Error, AggregateError, RangeError, ReferenceError, SyntaxError, TypeError, URIError, DOMException };
 
 export function isError(value: unknown): value is Error {
