@@ -49,18 +49,24 @@ export function startStandby(settings: StandbySettings): threads.Worker {
 }
 
 /** Runs in the thread, where only its arguments and the globals exist. */
-function standBy({ parentPort, workerData }: typeof threads, plain: typeof http, secure: typeof http): void {
+function standBy(
+  { parentPort, receiveMessageOnPort, workerData }: typeof threads,
+  plain: typeof http,
+  secure: typeof http,
+): void {
   const { urls, token, tls, blockedSeconds, interval, timeout } = workerData;
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
   let leases: string[] = [];
   let renewedAt = performance.now();
-  parentPort?.on("message", (message: { leases: string[]; isRenewed: boolean }) => {
-    leases = message.leases;
-    if (message.isRenewed) renewedAt = performance.now();
-  });
+  const port = parentPort as threads.MessagePort;
   setInterval(() => {
+    // A listener would run for each claim, while its steps are starting.
+    for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) {
+      leases = next.message.leases;
+      if (next.message.isRenewed) renewedAt = performance.now();
+    }
     const silence = performance.now() - renewedAt;
-    if (leases.length === 0 || silence < 2 * interval || silence > blockedSeconds * 1_000) return;
+    if (leases.length === 0 || silence < 1.5 * interval || silence > blockedSeconds * 1_000) return;
     const body = JSON.stringify({ leases: leases.map((lease) => ({ lease })) });
     // It is rare, so every node gets it, in place of a failover.
     for (const url of urls) {

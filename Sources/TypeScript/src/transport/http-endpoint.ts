@@ -1,10 +1,12 @@
 /** Requests to one node, over pooled connections. */
 
 import { setMaxListeners } from "node:events";
-import http, { type ClientRequest, type IncomingMessage } from "node:http";
+import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import https from "node:https";
-import { createSecureContext, type SecureContextOptions } from "node:tls";
+import { connect, isIP, type Socket } from "node:net";
+import { connect as connectTls, createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { AmasError } from "../errors.ts";
+import { HttpConnection, http, type Reply } from "./http-connection.ts";
 import { EndpointFailure, REQUEST_SECONDS } from "./http-failover.ts";
 import type { CallOptions } from "./transport.ts";
 
@@ -18,6 +20,7 @@ const TICK_SECONDS = 0.25;
 /** The silence before a probe, and the probe's timeout. */
 const PROBE_SECONDS = 5;
 const SLOWEST_BYTES_PER_SECOND = 100_000;
+const IDLE_CONNECTIONS = 256;
 const BUFFERED_PIECES = 16;
 
 class Silence extends Error {}
@@ -27,7 +30,11 @@ export class Endpoint {
   readonly #address: URL;
   readonly #root: string;
   readonly #host: string;
-  readonly #agent: http.Agent;
+  readonly #secureContext: SecureContext | undefined;
+  /** The pool for streamed responses. */
+  readonly #agent: Agent;
+  readonly #connections = new Set<HttpConnection>();
+  readonly #idle: HttpConnection[] = [];
   #probe: Promise<boolean> | undefined;
   #isClosed = false;
 
@@ -39,15 +46,40 @@ export class Endpoint {
     this.#address = new URL(url);
     this.#root = this.#address.pathname.replace(/\/$/, "");
     this.#host = this.#address.hostname.replace(/^\[|\]$/g, "");
-    this.#agent =
-      this.#address.protocol === "https:"
-        ? new https.Agent({ keepAlive: true, secureContext: createSecureContext(tls) })
-        : new http.Agent({ keepAlive: true });
+    this.#secureContext = this.#address.protocol === "https:" ? createSecureContext(tls) : undefined;
+    this.#agent = this.#secureContext
+      ? new https.Agent({ keepAlive: true, secureContext: this.#secureContext })
+      : new http.Agent({ keepAlive: true });
   }
 
   close(): void {
     this.#isClosed = true;
     this.#agent.destroy();
+    for (const { socket } of this.#connections) socket.destroy();
+  }
+
+  /** Returns the whole response. */
+  async exchange(method: string, path: string, options: CallOptions): Promise<Reply> {
+    if (this.#isClosed) throw new AmasError("the client is closed");
+    options.signal?.throwIfAborted();
+    const head = this.#head(method, path, options);
+    while (this.#idle.at(-1)?.socket.writable === false) this.#idle.pop();
+    const connection = this.#idle.pop() ?? this.#connect();
+    const { socket } = connection;
+    const { bytesRead } = socket;
+    const stopWatching = this.#watch(connection, options, (error) => socket.destroy(error));
+    try {
+      const reply = await connection.exchange(head, options.body ?? "");
+      if (this.#idle.length < IDLE_CONNECTIONS) this.#idle.push(connection);
+      else socket.destroy();
+      return reply;
+    } catch (error) {
+      const isStale = bytesRead > 0 && socket.bytesRead === bytesRead && isReset(error as Error);
+      if (isStale) return this.exchange(method, path, options);
+      throw new EndpointFailure(error as Error);
+    } finally {
+      stopWatching();
+    }
   }
 
   /** Returns when the response has begun. The timeout and the signal also apply to its body. */
@@ -62,20 +94,39 @@ export class Endpoint {
         resolve(message);
       });
       request.on("error", (error: NodeJS.ErrnoException) => {
-        const isStale = request.reusedSocket && !response && (error.code === "ECONNRESET" || error.code === "EPIPE");
+        const isStale = request.reusedSocket && !response && isReset(error);
         if (isStale) resolve(this.send(method, path, options));
         else reject(new EndpointFailure(error));
       });
-      this.#watch(request, options, (error) => (response ?? request).destroy(error));
+      const stopWatching = this.#watch(request, options, (error) => (response ?? request).destroy(error));
+      request.on("close", stopWatching);
       request.end(options.body);
     });
   }
 
+  #connect(): HttpConnection {
+    const secureContext = this.#secureContext;
+    const address = { host: this.#host, port: Number(this.#address.port) || (secureContext ? 443 : 80) };
+    const servername = isIP(this.#host) ? undefined : this.#host;
+    const socket = secureContext ? connectTls({ ...address, servername, secureContext }) : connect(address);
+    const connection = new HttpConnection(socket);
+    this.#connections.add(connection);
+    socket.on("close", () => this.#connections.delete(connection));
+    return connection;
+  }
+
+  #head(method: string, path: string, { headers = {}, body = "" }: CallOptions): string {
+    if (/[^!-~]/.test(path)) throw new TypeError("the path of a request must be percent-encoded");
+    let head = `${method} ${this.#root}${path} HTTP/1.1\r\nhost: ${this.#address.host}\r\n`;
+    for (const [name, value] of Object.entries(headers)) {
+      if (/[^ -~]/.test(value)) throw new TypeError(`the value of the header ${name} must be printable ASCII`);
+      head += `${name}: ${value}\r\n`;
+    }
+    return `${head}content-length: ${Buffer.byteLength(body)}\r\n\r\n`;
+  }
+
   #request(method: string, path: string, { headers = {}, body = "" }: SendOptions): ClientRequest {
-    const { protocol, host, port } = this.#address;
-    // Node writes a list of headers without indexing them first.
-    const list = ["host", host, "content-length", String(Buffer.byteLength(body))];
-    for (const [name, value] of Object.entries(headers)) list.push(name, value);
+    const { protocol, port } = this.#address;
     return http.request({
       agent: this.#agent,
       protocol,
@@ -83,12 +134,12 @@ export class Endpoint {
       port,
       method,
       path: this.#root + path,
-      headers: list as unknown as http.OutgoingHttpHeaders,
+      headers: { ...headers, "content-length": Buffer.byteLength(body) },
     });
   }
 
   /** Counts silence in ticks of a timer, so that a blocked event loop adds one tick however long it lasts. */
-  #watch(request: ClientRequest, options: SendOptions, fail: (error: Error) => void): void {
+  #watch(request: { socket: Socket | null }, options: SendOptions, fail: (error: Error) => void): () => void {
     const { signal, body = "", timeoutSeconds = REQUEST_SECONDS } = options;
     const limit = timeoutSeconds + Math.floor(body.length / SLOWEST_BYTES_PER_SECOND);
     let bytesRead = 0;
@@ -109,17 +160,16 @@ export class Endpoint {
     // Any number of calls may share a signal.
     if (signal) setMaxListeners(0, signal);
     signal?.addEventListener("abort", abort);
-    request.on("close", () => {
+    return () => {
       silentSeconds = 0;
       clearInterval(timer);
       signal?.removeEventListener("abort", abort);
-    });
+    };
   }
 
   /** A paused node closes no connections. One that refuses the probe shuts down, and finishes its calls. */
   #isPaused(): Promise<boolean> {
-    this.#probe ??= this.send("GET", "/api/v1/ready", { timeoutSeconds: PROBE_SECONDS })
-      .then(readBody)
+    this.#probe ??= this.exchange("GET", "/api/v1/ready", { timeoutSeconds: PROBE_SECONDS })
       .then(() => false)
       .catch((failure) => failure.cause instanceof Silence || /UNREACH/.test(failure.cause?.code))
       .finally(() => {
@@ -127,6 +177,10 @@ export class Endpoint {
       });
     return this.#probe;
   }
+}
+
+function isReset({ code }: NodeJS.ErrnoException): boolean {
+  return code === "ECONNRESET" || code === "EPIPE";
 }
 
 export function readBody(message: IncomingMessage): Promise<Buffer> {

@@ -3,6 +3,7 @@ import type { SecureContextOptions } from "node:tls";
 import { Unavailable } from "../errors.ts";
 import type { Json } from "../values/json.ts";
 import { runningNode } from "./dev-node.ts";
+import type { Reply } from "./http-connection.ts";
 import { Endpoint, firstPiece, readBody, streamBody } from "./http-endpoint.ts";
 import { decode, errorOf, Failover, refusal, retryFor, splitUrls } from "./http-failover.ts";
 import type { CallOptions, ModelRequest, Transport } from "./transport.ts";
@@ -67,11 +68,20 @@ export class HttpTransport implements Transport {
   }
 
   call(method: string, path: string, options: CallOptions = {}): Promise<Json> {
-    return this.#exchange(method, path, options, async (message) => decode((await readBody(message)).toString()));
+    return this.#failover.run(async (endpoint) => {
+      const reply = await endpoint.exchange(method, `/api/v1${path}`, this.#authorised(options));
+      if (reply.status < 300) return decode(reply.body.toString());
+      throw this.#refusal(reply);
+    }, options);
   }
 
   stream(method: string, path: string, options: CallOptions = {}): Promise<Response> {
-    return this.#exchange(method, path, options, (message) => responseOf(message, streamBody(message, options.signal)));
+    return this.#failover.run(async (endpoint) => {
+      const message = await endpoint.send(method, `/api/v1${path}`, this.#authorised(options));
+      const { statusCode: status = 0, statusMessage: reason, headers } = message;
+      if (status < 300) return responseOf(message, streamBody(message, options.signal));
+      throw this.#refusal({ status, reason, retryAfter: headers["retry-after"], body: await readBody(message) });
+    }, options);
   }
 
   async callModel(request: ModelRequest): Promise<Response> {
@@ -87,25 +97,18 @@ export class HttpTransport implements Transport {
     }
   }
 
-  #exchange<Value>(
-    method: string,
-    path: string,
-    options: CallOptions,
-    read: (message: IncomingMessage) => Value | Promise<Value>,
-  ): Promise<Value> {
+  #authorised(options: CallOptions): CallOptions {
     const headers: Record<string, string> = {
       authorization: `Bearer ${this.#token}`,
       "user-agent": "amas-typescript",
       "content-type": "application/json",
     };
     for (const [name, value] of Object.entries(options.headers ?? {})) headers[name.toLowerCase()] = value;
-    return this.#failover.run(async (endpoint) => {
-      const message = await endpoint.send(method, `/api/v1${path}`, { ...options, headers });
-      const { statusCode = 0, statusMessage = "" } = message;
-      if (statusCode < 300) return read(message);
-      const body = this.redact((await readBody(message)).toString());
-      throw refusal(errorOf(statusCode, statusMessage, body), message.headers["retry-after"]);
-    }, options);
+    return { ...options, headers };
+  }
+
+  #refusal({ status, reason = "", retryAfter, body }: Reply): Error {
+    return refusal(errorOf(status, reason, this.redact(body.toString())), retryAfter);
   }
 
   /** Fails over only while the caller has received nothing. */

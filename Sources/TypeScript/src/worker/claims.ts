@@ -59,6 +59,8 @@ export class Claims implements Claimant {
     }
     let jobs: Job[] = [];
     try {
+      // The first writes of the last claim's steps go ahead, so the node handles this claim during their commit.
+      await sleep(1);
       const options = { body, headers: { prefer: `wait=${CLAIM_WAIT_SECONDS}` }, timeoutSeconds: TIMEOUT_SECONDS };
       jobs = (await this.#transport.call("POST", "/work/claim", options))?.jobs ?? [];
     } finally {

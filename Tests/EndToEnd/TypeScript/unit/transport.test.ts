@@ -3,7 +3,7 @@ import { execFile, execFileSync } from "node:child_process";
 import { once } from "node:events";
 import http from "node:http";
 import https from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect, promisify } from "node:util";
@@ -63,6 +63,36 @@ test("calls share a connection, and a stale one is replaced without a retry", as
   assert.equal(first.socket, second.socket);
   assert.equal(first.url, "/amas/api/v1/a");
   assert.deepEqual([first.headers["content-type"], first.headers["content-length"]], ["text/x", "4"]);
+});
+
+const framings = {
+  "a length": "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n[12]",
+  chunks: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n[1\r\n2\r\n2]\r\n0\r\n\r\n",
+  "an interim response": "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\ncontent-length:4\r\n\r\n[12]",
+  "a closed connection": "HTTP/1.0 200 OK\r\n\r\n[12]",
+};
+for (const [name, response] of Object.entries(framings)) {
+  test(`a response with ${name} is read wherever it is split`, async (t) => {
+    let split = 0;
+    const server = createServer({ noDelay: true }, (socket) => {
+      socket.unref().on("data", async () => {
+        socket.write(response.slice(0, split));
+        await sleep(2);
+        socket.write(response.slice(split));
+        if (response.startsWith("HTTP/1.0")) socket.end();
+      });
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    t.after(() => server.close());
+    const transport = new HttpTransport({ token, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` });
+    for (; split < response.length; split++) assert.deepEqual(await transport.call("GET", "/a"), [12]);
+  });
+}
+
+test("a line break in a header or a path is refused", async (t) => {
+  const transport = await connect(t, reply(200, 1));
+  await assert.rejects(transport.call("GET", "/a", { headers: { "idempotency-key": "a\r\nb: c" } }), /printable ASCII/);
+  await assert.rejects(transport.call("GET", "/a\r\nb: c"), /percent-encoded/);
 });
 
 test("a call fails over, and the endpoint that served it stays in use", async (t) => {
