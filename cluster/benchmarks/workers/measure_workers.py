@@ -101,15 +101,21 @@ def measure(seconds: int, rounds: int, environment: dict[str, str]) -> dict[str,
         load(*SIDES[side], SLOTS, min(seconds, 2), environment)
     for number in range(rounds):
         log(f"▸ round {number + 1} of {rounds}")
-        for side in SIDES:
+        # Both languages use one cluster, so they take turns to meet the other's background work.
+        languages = ["_typescript", "ours"] if number % 2 else ["ours", "_typescript"]
+        sides = [*languages, *(side for side in SIDES if side not in languages)]
+        for side in sides:
             time.sleep(SETTLE_SECONDS)
             latencies = load(*SIDES[side], 1, seconds, environment)[1]
             for rank in 50, 99:
                 figures[f"latency_p{rank}"][side].append(latencies[len(latencies) * rank // 100])
+        for side in *languages, "_dbos":
+            time.sleep(SETTLE_SECONDS)
+            latencies = load(SIDES[side][0], "many_steps", 1, seconds, environment)[1]
+            figures[f"latency_{LONG_STEPS}_checkpoints"][side].append(statistics.median(latencies))
+        for side in sides:
+            time.sleep(SETTLE_SECONDS)
             figures[f"throughput_{SLOTS}"][side].append(load(*SIDES[side], SLOTS, seconds, environment)[0])
-            if side in ("ours", "_typescript", "_dbos"):
-                latencies = load(SIDES[side][0], "many_steps", 1, seconds, environment)[1]
-                figures[f"latency_{LONG_STEPS}_checkpoints"][side].append(statistics.median(latencies))
     return figures
 
 
