@@ -68,7 +68,7 @@ async function headersOf(context, name, agent) {
   return headers;
 }
 
-test("equal parallel model requests are told apart", async (context) => {
+test("equal parallel model requests get different branch headers", async (context) => {
   const branches = await headersOf(context, "x-amas-branch", (ctx, ask) => Promise.all([ask(ctx, "1"), ask(ctx, "1")]));
   assert.equal(new Set(branches).size, 2);
 });
