@@ -12,21 +12,35 @@ import Telemetry
 struct LeaseClock {
     /// After a longer gap between two checks this process was paused, and may have missed heartbeats.
     static let longestGap: Duration = .seconds(1)
+    /// After a gap a lease has at least this time left, unless its whole timeout is shorter.
+    static let grace: Duration = .seconds(3)
 
     private var heard: [StateHash: ContinuousClock.Instant] = [:]
     private var lastCheck: (term: Term, time: ContinuousClock.Instant)?
+    private var isPaused = false
 
     mutating func hear(_ lease: StateHash, at now: ContinuousClock.Instant) {
         if heard[lease] != nil { heard[lease] = now }
     }
 
-    /// The leases whose timeout has passed. A new or resumed leader first gives each one its whole timeout.
+    /// The time from the last check to the next one counts as a gap.
+    mutating func pause() { isPaused = true }
+
+    /// The leases whose timeout has passed. A new leader first gives each one its whole timeout. A gap does not count,
+    /// but the time before it does: on a busy leader, a long lease would otherwise never expire.
     mutating func expired(
         among leases: [(id: StateHash, timeout: Duration)], term: Term, at now: ContinuousClock.Instant
     ) -> [StateHash] {
-        let known = lastCheck.map { $0.term == term && now - $0.time <= Self.longestGap } == true ? heard : [:]
+        let known = lastCheck?.term == term ? heard : [:]
+        let gap = now - (lastCheck?.time ?? now)
+        heard = [:]
+        for lease in leases {
+            var time = known[lease.id] ?? now
+            if isPaused || gap > Self.longestGap { time = min(now, max(time + gap, now + Self.grace - lease.timeout)) }
+            heard[lease.id] = time
+        }
         lastCheck = (term, now)
-        heard = Dictionary(leases.map { ($0.id, known[$0.id] ?? now) }) { first, _ in first }
+        isPaused = false
         return leases.filter { now - heard[$0.id, default: now] >= $0.timeout }.map(\.id)
     }
 }
@@ -84,9 +98,7 @@ package final class LeaseWatch: Sendable {
     private func check(in term: Term) async {
         let jobs = Array(cluster.state.leasedJobs.map(\.record)) + cluster.state.leasedReplays.map(\.record)
         // A leader without a quorum misses the heartbeats that other nodes receive.
-        guard !jobs.isEmpty, !cluster.isFenced else {
-            return clock.withLock { $0 = LeaseClock() }
-        }
+        guard !cluster.isFenced else { return clock.withLock { $0.pause() } }
         let leases = jobs.compactMap { job in
             job.leaseID.map { (id: $0, timeout: Duration.milliseconds(job.lease.timeoutMilliseconds)) }
         }

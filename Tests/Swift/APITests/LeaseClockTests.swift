@@ -31,4 +31,14 @@ struct LeaseClockTests {
         #expect(expiry(skipping: 1_000..<8_000) == 11_000)
         #expect(expiry(election: 2_000) == 5_000)
     }
+
+    @Test("a long lease also expires on a leader that misses its checks every ten seconds")
+    func repeatedGaps() {
+        var clock = LeaseClock()
+        let checks = stride(from: 0, to: 600_000, by: 200).filter { $0 % 10_000 <= 8_000 }
+        let expiry = checks.first { time in
+            clock.expired(among: [(lease, .seconds(60))], term: Term(1), at: start + .milliseconds(time)) == [lease]
+        }
+        #expect(expiry == 74_000)
+    }
 }
