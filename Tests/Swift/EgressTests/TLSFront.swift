@@ -23,9 +23,7 @@ final class TLSFront {
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         authority = folder.appendingPathComponent("ca.pem").path
         try TLSFront.makeCertificates(in: folder, names: names)
-        let free = try LoopbackServer { _, _ in .close }
-        port = free.port
-        free.stop()
+        port = UInt16(try TestPort.next())
         let configuration = """
             defaults
               mode http
@@ -46,7 +44,7 @@ final class TLSFront {
         process.standardError = FileHandle.nullDevice
         try process.start()
         let port = self.port
-        guard await eventually(within: .seconds(20), { TLSFront.isListening(port) }) else {
+        guard await eventually(within: .seconds(20), { TestPort.isListening(Int(port)) }) else {
             stop()
             throw Failed(what: "haproxy does not listen")
         }
@@ -95,19 +93,5 @@ final class TLSFront {
             URL(fileURLWithPath: $0).appendingPathComponent(name)
         }
         .first { FileManager.default.isExecutableFile(atPath: $0.path) }
-    }
-
-    private static func isListening(_ port: UInt16) -> Bool {
-        let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-        defer { close(descriptor) }
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = port.bigEndian
-        address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-        return withUnsafePointer(to: &address) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
-            }
-        }
     }
 }

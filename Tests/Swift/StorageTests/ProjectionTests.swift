@@ -292,6 +292,8 @@ struct ProjectionTests {
             }
             try await server.restart()
             try await eventually { (try? await database.projection.watermark(of: cluster)) != nil }
+            // The readers' pool reconnects by itself, and refuses queries during its own backoff.
+            try await eventually { database.pool.usage.connected > 0 }
             #expect(try await database.projection.watermark(of: cluster) == watermark)
             #expect(try await database.count("SELECT count(*) FROM tasks") == 1)
             try await database.project(log)

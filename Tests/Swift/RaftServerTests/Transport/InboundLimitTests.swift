@@ -61,12 +61,19 @@ struct InboundLimitTests {
             let payload = [UInt8](repeating: 7, count: Self.limitBytes)
             #expect(second.transport.send(payload, kind: TestNode.kind, to: NodeID(1)) == .queued)
             await condition { received.value == 1 }
+            // The link may move to its second connection, which stops after its own first frame.
+            let frames = 8
+            for _ in 1..<frames {
+                #expect(second.transport.send(payload, kind: TestNode.kind, to: NodeID(1)) == .queued)
+            }
             // Far longer than the limit of silence, as the ticks of the transport count it.
             try await Task.sleep(for: .seconds(5))
-            #expect(second.transport.send([1], kind: TestNode.kind, to: NodeID(1)) == .queued)
-            #expect(received.value == 1)
-            first.transport.release(payload.count, of: NodeID(2))
-            await condition { received.value == 2 }
+            let framesPerConnection = 1 + 4 * Self.readBytes / payload.count
+            #expect(received.value <= 2 * framesPerConnection)
+            for released in 1..<frames {
+                first.transport.release(payload.count, of: NodeID(2))
+                await condition { received.value > released }
+            }
             let downs = first.recorder.all.filter { if case .down = $0 { true } else { false } }
             #expect(downs.isEmpty)
         }
