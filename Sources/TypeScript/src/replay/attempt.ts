@@ -149,7 +149,8 @@ export class Attempt {
 
   #suspendIfIdle(since: number): void {
     if (!this.hasCall(({ state }) => state === "parked")) return;
-    if (this.requests > 0 || this.hasCall((call) => call.state === "held" || call.isRunning)) {
+    const parked = [...this.calls].filter((call) => call.state === "parked" && !call.isPaused);
+    if (parked.length === 0 || this.requests > 0 || this.hasCall((call) => call.state === "held" || call.isRunning)) {
       this.watchForIdleness(this.lease.elapsed, REVIEW_MILLISECONDS);
       return;
     }
@@ -160,7 +161,6 @@ export class Attempt {
       return;
     }
     slots.remove(this);
-    const parked = [...this.calls].filter(({ state }) => state === "parked");
     // An earlier delay wakes the step before the later ones are due.
     parked.sort((first, second) => first.dueAt - second.dueAt);
     const needed = parked.filter((_, index) => !parked[index - 1]?.dueAt);

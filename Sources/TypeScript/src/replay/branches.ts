@@ -4,6 +4,7 @@ import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, moveOn, store } from "./calls.ts";
 import { Cause, consumersOf, currentCause, originOfCall, restartCount } from "./causes.ts";
 import { type Key, labelOf } from "./names.ts";
+import { watchRaces } from "./races.ts";
 import { Branch, type Call, type Level, type Outcome } from "./tree.ts";
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
@@ -37,7 +38,10 @@ export async function awaitUnawaited(attempt: Attempt, level: Level, outcome: Ou
   if (level.callCount === 0 || "error" in outcome) return outcome;
   const { position } = currentCause(level.id) ?? level.latest;
   const isUnawaited = (call: Call): boolean =>
-    call.branch.level === level && !call.abandon && (call.position >= position || isIgnored(call.promise));
+    call.branch.level === level &&
+    !call.abandon &&
+    (level.root.isInLoser || !call.branch.isInLoser) &&
+    (call.position >= position || isIgnored(call.promise));
   await attempt.settle(() => !attempt.ending && attempt.hasCall(isUnawaited));
   if (attempt.ending && attempt.hasCall(isUnawaited)) return undefined;
   for (const [promise, error] of level.rejections) if (isIgnored(promise)) return { error };
@@ -56,7 +60,8 @@ export function runBranch<Value>(
   body: Body<Value>,
   source: string,
 ): Promise<Value> {
-  return guarded(attempt, parent, () => {
+  let hasLostRace: (() => boolean) | undefined;
+  const promise = guarded(attempt, parent, () => {
     const { level, message } = parent;
     const origin = originOfCall(level.latest);
     moveOn(parent, origin);
@@ -64,6 +69,7 @@ export function runBranch<Value>(
     const branch = new Branch(level, parent, `${use.name}:`);
     if (parent.cancelledSources.has(source)) branch.isCompensating = false;
     const isCompensation = branch.isCompensating;
+    branch.hasLostRace = (): boolean => hasLostRace?.() ?? false;
     parent.branches.add(branch);
     return runBody(attempt, branch, body).then((outcome) => {
       const cause = currentCause(level.id);
@@ -77,6 +83,8 @@ export function runBranch<Value>(
       return outcome.value as Value;
     });
   });
+  hasLostRace = watchRaces(promise);
+  return promise;
 }
 
 /** The record of a patch has the number of the branch's first call that returned true. */

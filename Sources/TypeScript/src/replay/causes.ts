@@ -4,6 +4,7 @@
  */
 
 import { promiseHooks } from "node:v8";
+import { continued, type Strand } from "./strands.ts";
 
 let lastSerial = 0;
 
@@ -45,11 +46,13 @@ export interface Origin {
   awaited: Cause | undefined;
   /** A copy of it that identifies the synchronous run of code with this call, and passes to what that run starts. */
   run: Cause;
+  strand?: Strand;
 }
 
 /** What is known of one promise. */
 interface Trace {
   created: Cause;
+  strand: Strand | undefined;
   settled?: Cause;
   isDerived: boolean;
   /** How often it was awaited, or its `then` was called. */
@@ -66,6 +69,7 @@ type Traced = Promise<unknown> & { [TRACE]?: () => Trace };
 
 let awaited: Cause | undefined;
 let current: Cause | undefined;
+let strand: Strand | undefined;
 let running: Trace | undefined;
 let lastUnderived: Trace | undefined;
 let users = 0;
@@ -80,7 +84,8 @@ export function trackCauses(): () => void {
 }
 
 export function withCause<Value>(cause: Cause, action: () => Value): Value {
-  const outer = { awaited, current };
+  const outer = { awaited, current, strand };
+  strand = continued(undefined, cause.position);
   awaited = cause;
   current = cause;
   try {
@@ -88,6 +93,7 @@ export function withCause<Value>(cause: Cause, action: () => Value): Value {
   } finally {
     awaited = outer.awaited;
     current = outer.current;
+    strand = outer.strand;
   }
 }
 
@@ -110,11 +116,17 @@ export function consumersOf(promise: Traced): number | undefined {
   return promise[TRACE]?.().consumers;
 }
 
+/** `derived` is what a combinator such as `Promise.race` has got from a member's `then`. Shows when it has settled. */
+export function watchCombinator(derived: Traced): (() => boolean) | undefined {
+  const result = derived[TRACE]?.().group;
+  return result && ((): boolean => result.settled !== undefined);
+}
+
 /** `latest` is the last outcome of the call's level. */
 export function originOfCall(latest: Cause): Origin {
   if (current?.level !== latest.level) current = new Cause(latest.level, latest.position, "", true);
   else if (current === awaited) current = current.copy();
-  return { awaited, run: current };
+  return { awaited, run: current, strand };
 }
 
 /** The cause of code that has awaited both. Nothing passes from one level to another. */
@@ -129,7 +141,14 @@ function init(promise: Traced, parent: Traced | undefined): void {
   const source = parent?.[TRACE]?.();
   if (source) source.consumers++;
   if (!current) return;
-  const trace = { created: current, isDerived: Boolean(parent), consumers: 0, parent: source, group: lastUnderived };
+  const trace = {
+    created: current,
+    strand,
+    isDerived: Boolean(parent),
+    consumers: 0,
+    parent: source,
+    group: lastUnderived,
+  };
   // Behind a function, it stays out of what `console.log` prints of the promise.
   promise[TRACE] = (): Trace => trace;
   if (parent) return;
@@ -152,12 +171,14 @@ function before(promise: Traced): void {
   running = promise[TRACE]?.();
   awaited = running && join(running.created, running.parent?.settled);
   current = awaited;
+  strand = awaited && continued(running?.strand, awaited.position);
   if (awaited && running?.group) running.group.joined = join(awaited, running.group.joined);
 }
 
 function after(): void {
   awaited = undefined;
   current = undefined;
+  strand = undefined;
   running = undefined;
   lastUnderived = undefined;
 }

@@ -5,6 +5,7 @@ import { NonRetryableError } from "../errors.ts";
 import { clean, digest } from "../values/text.ts";
 import type { Cause, Origin } from "./causes.ts";
 import type { StoredPath } from "./stored-path.ts";
+import { ranBeside, type Strand } from "./strands.ts";
 
 export type Key = string | number | bigint;
 
@@ -17,6 +18,7 @@ export interface Use {
   name: string;
   count: number;
   run: Cause;
+  strand: Strand | undefined;
   /** The position of the outcome that the next use must have awaited. Undefined while none may begin. */
   freeAt?: number;
 }
@@ -63,7 +65,7 @@ export class Names {
         `"${base}" is used by two parallel chains, so a replay could exchange their values. ${this.#remedy}`,
       );
     }
-    const use = { name: base, count: last?.count ?? 0, run: origin.run };
+    const use = { name: base, count: last?.count ?? 0, run: origin.run, strand: origin.strand };
     do {
       use.count++;
       if (use.count > 1) use.name = `${base}#${use.count}`;
@@ -77,10 +79,11 @@ export class Names {
 }
 
 /** Whether every replay makes the call after the earlier use. */
-function follows({ awaited, run }: Origin, last: Use, isReplaying: boolean): boolean {
+function follows({ awaited, run, strand }: Origin, last: Use, isReplaying: boolean): boolean {
   if (last.freeAt === undefined) return false;
   // An earlier attempt has passed this check, and the stored order now keeps the calls in sequence.
   if (isReplaying) return true;
   if (run === last.run || awaited === last.run) return true;
-  return awaited !== undefined && (awaited.level !== run.level || awaited.position >= last.freeAt);
+  if (awaited?.level !== run.level) return awaited !== undefined;
+  return awaited.position >= last.freeAt && !ranBeside(strand, last.strand, last.freeAt);
 }

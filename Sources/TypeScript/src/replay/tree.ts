@@ -78,6 +78,7 @@ export class Branch {
   readonly cancelledSources = new Set<string>();
   /** True once the branch has got `Cancelled`. */
   isCompensating: boolean;
+  hasLostRace?: () => boolean;
 
   constructor(level: Level, parent: Branch | undefined, prefix: string) {
     const call = parent?.level === level ? undefined : level.call;
@@ -99,6 +100,10 @@ export class Branch {
   /** Whether its code has started work outside of checkpoints since its last outcome. */
   get isWorking(): boolean {
     return (this.lastOutcome?.openPromises ?? 0) > 0;
+  }
+
+  get isInLoser(): boolean {
+    return this.lineage.some((branch) => branch.hasLostRace?.());
   }
 
   /** Whether its code only awaits calls. */
@@ -149,6 +154,11 @@ export class Call {
     this.promise = new Promise((resolve, reject) => {
       this.settle = (outcome): void => ("error" in outcome ? reject(outcome.error) : resolve(outcome.value));
     });
+  }
+
+  /** A wait in a branch that has lost a race leaves its message in the mailbox. */
+  get isPaused(): boolean {
+    return this.branch.receivers.has(this) && this.branch.isInLoser;
   }
 
   /** Whether its function works, or its outcome is being stored. */

@@ -112,13 +112,14 @@ export class Wait implements calls.Operation {
         await attempt.host.slots.acquire(attempt);
         await call.branch.level.order.commitAlone(() => this.#take(call));
         if (!this.#isWanted(call)) return;
+        if (!this.#isRegistered) await this.#write(call, "wait", { take: false });
       }
-      if (this.#isRegistered && call.state !== "parked") {
+      if (this.#isWanted(call) && call.state !== "parked") {
         call.state = "parked";
         attempt.watchForIdleness();
       }
-      if (this.#mayHaveLost(call)) await sleep(SHORTEST_POLL_SECONDS * 1_000);
-      isReady = !this.#isRegistered || (await this.#poll(call));
+      while (this.#isWanted(call) && this.#mayHaveLost(call)) await sleep(SHORTEST_POLL_SECONDS * 1_000);
+      isReady = await this.#poll(call);
     }
   }
 
@@ -127,6 +128,7 @@ export class Wait implements calls.Operation {
   }
 
   #mayHaveLost(call: Call): boolean {
+    if (call.isPaused && !this.#attempt.lease.isCancelling) return true;
     if (!this.#conditions.topics || !call.branch.isWorking) return false;
     this.#raceEnd ??= this.#attempt.lease.elapsed + RACE_SECONDS;
     return this.#attempt.lease.elapsed < this.#raceEnd;

@@ -15,7 +15,38 @@ test("one name in parallel chains is an error even if the calls do not overlap",
     PARALLEL,
   ));
 
+function mutex() {
+  let last = Promise.resolve();
+  return (job) => {
+    last = last.then(job, job);
+    return last;
+  };
+}
+
+function lock() {
+  const waiting = [];
+  return async (job) => {
+    await new Promise((resolve) => waiting.push(resolve) === 1 && resolve());
+    try {
+      return await job();
+    } finally {
+      waiting.shift();
+      waiting[0]?.();
+    }
+  };
+}
+
+for (const create of [mutex, lock]) {
+  test(`one name in parallel chains is an error behind a ${create.name}`, () =>
+    assertFails((ctx) => {
+      const alone = create();
+      const chain = (delay) => sleep(delay).then(() => alone(() => ctx.step("page", () => sleep(50, delay))));
+      return Promise.all([1, 2].map(chain));
+    }, PARALLEL));
+}
+
 const sequences = {
+  "through a mutex": mutex(),
   "after a timer": (step) => sleep(1).then(step),
   "before a timer": (step) => step().then((value) => sleep(1, value)),
   "beside a timer": async (step) => (await Promise.all([step(), sleep(10)]))[0],
@@ -97,6 +128,38 @@ for (const [name, work] of Object.entries({ "at once": () => {}, "after other wo
     }
   });
 }
+
+const members = {
+  itself: (branch) => branch,
+  "through then and finally": (branch) => branch.then((value) => ({ value })).finally(() => {}),
+};
+for (const [name, member] of Object.entries(members)) {
+  test(`a branch that has lost a race ${name} takes no message`, async () => {
+    const agent = async (ctx) => {
+      await Promise.race([member(ctx.branch("loser", (ctx) => ctx.receive("a"))), ctx.step("winner", () => sleep(20))]);
+      await ctx.receive("start");
+      return ctx.receive("a");
+    };
+    const { run } = await start(agent);
+    await run.send("a", 1);
+    assert.equal(run.attempts, 1);
+    await run.send("start", 0);
+    assert.equal(await run.result(), 1);
+  });
+}
+
+test("a branch that has lost a race takes its message when it is awaited again", async () => {
+  for (const again of [(branch) => branch, (branch, ctx) => Promise.race([branch, ctx.delay(60)])]) {
+    const { run } = await start(async (ctx) => {
+      const listener = ctx.branch("listener", (ctx) => ctx.receive("a"));
+      await Promise.race([listener, ctx.step("winner", () => sleep(20))]);
+      await ctx.step("work", () => sleep(150));
+      return await again(listener, ctx);
+    });
+    await run.send("a", 1);
+    assert.equal(await run.result(), 1);
+  }
+});
 
 test("parallel waits each get their message", async () => {
   const { run } = await start((ctx) => Promise.all(["a", "b"].map((topic) => ctx.receive(topic))), { interrupt: true });
