@@ -32,6 +32,7 @@ PYTHON_LAYERS = [
     ["_replay"],
     ["_output"],
     ["_checkpoints"],
+    ["_backtests"],
     ["_waits", "_operations", "_conversations"],
     ["_worker", "context", "outcome", "worker", "async_client"],
     ["adapters", "testing", "__init__"],

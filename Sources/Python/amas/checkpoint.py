@@ -6,6 +6,7 @@ import re
 import uuid
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Any, NamedTuple
 
 from ._values.encoding import clean
 from .errors import NonRetryableError, RetryLater
@@ -62,6 +63,9 @@ class Checkpoint:
     another call. `may_change` says that it is the same one. Unlike a key, it can be added while tasks wait.
 
     With `tool`, the task's trace has a span `execute_tool TOOL` for the call. It plays no part in a replay.
+
+    `read_only` declares that the function has no effect, apart from model calls and its own checkpoints. A backtest
+    calls no other function. It calls this one if it had called a model, or has no record with these arguments.
     """
 
     name: str
@@ -70,13 +74,44 @@ class Checkpoint:
     key: Key | None = None
     may_change: bool = False
     tool: str | None = None
+    read_only: bool = False
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.read_only, bool):
+            raise TypeError(f"read_only is {self.read_only!r}; it must be True or False")
 
     def _label(self) -> str:
         return self.name if self.key is None else f"{self.name}[{label_of(self.key, 'the key of a checkpoint')}]"
 
 
+class RecordedAs(NamedTuple):
+    """How a backtest treats a call that the package makes for the agent."""
+
+    # Identifies the call within its framework's run, in place of a name that has a turn's number or a generated ID.
+    kind: str = ""
+    # These take the place of the call's own arguments.
+    arguments: tuple[object, ...] | None = None
+    is_read_only: bool = False
+    is_wait: bool = False
+    is_model_turn: bool = False
+    # True for a read-only function whose arguments do not determine its value.
+    always_runs: bool = False
+    # False if a changed value is no difference by itself.
+    is_reported: bool = True
+    # Turns a stored value into what is compared and shown.
+    comparable: Callable[[Any], object] = lambda stored: stored
+    # True if the caller gets the recorded value when the new one compares equal.
+    keeps_equal_record: bool = False
+
+
+AS_CALLED: RecordedAs = RecordedAs()
+
+
+@dataclass(frozen=True)
 class FrameworkCheckpoint(Checkpoint):
     """For adapters: a model turn, a tool or the start of a run."""
+
+    recorded_as: RecordedAs = AS_CALLED
 
 
 def label_of(key: Key, subject: str) -> str:

@@ -28,6 +28,7 @@ REQUEST_SECONDS: float = 7
 LONG_POLL_SECONDS: int = 10
 # A node that has too many waiting requests responds at once.
 SHORTEST_POLL_SECONDS: float = 0.2
+BACKTEST_POLL_SECONDS: float = 1
 STREAM_IDLE_SECONDS: float = 45
 # A node sends a heartbeat every 2 s in a task's stream.
 ITEMS_IDLE_SECONDS: float = 7
@@ -35,6 +36,7 @@ ITEMS_IDLE_SECONDS: float = 7
 MOVE_SECONDS: float = 90
 UPLOAD_SECONDS: float = 70
 HISTORY_PAGE_ITEMS: int = 500
+TASKS_PER_PAGE: int = 100
 CONVERSATION_KEY_BYTES: int = 256
 IfBusy = Literal["queue", "reject", "interrupt"]
 
@@ -162,6 +164,22 @@ class Client:
     def get(self, task_id: str) -> Task:
         return self._get(task_id, wait=0)
 
+    def tasks(self, /, *, tags: Iterable[str] = (), limit: int = 100, **filters: object) -> list[dict[str, Any]]:
+        """The newest tasks that have all the `tags`. `filters` are those of GET /api/v1/tasks, such as `agent`."""
+        query = {name: _query_text(value) for name, value in filters.items() if value is not None}
+        if wanted := ",".join([tags] if isinstance(tags, str) else tags):
+            query["tag"] = wanted
+        tasks: list[dict[str, Any]] = []
+        while len(tasks) < limit:
+            count = min(limit - len(tasks), TASKS_PER_PAGE)
+            page = self._read(f"/tasks?{urlencode({'consistency': 'strong', 'limit': count, **query})}")
+            tasks += page["tasks"]
+            if not page["next_cursor"]:
+                break
+            query.pop("offset", None)
+            query["cursor"] = page["next_cursor"]
+        return tasks
+
     def wait(self, task_id: str, *, timeout: float = math.inf) -> Task:
         """Returns the finished task, whatever its status. After a `TimeoutError` the task continues."""
         deadline = time.monotonic() + timeout
@@ -239,13 +257,62 @@ class Client:
         """All that an unfinished or failed task has stored, unredacted, for `amas.testing.Environment.replay`."""
         return dict(self._read(f"{_path(task_id)}/export"))
 
+    def score(self, task_id: str, score: float | bool, *, name: str | None = None, comment: str = "") -> None:
+        """Gives a finished task a score from 0 to 1. A task can have several, under different names."""
+        self._post(f"{_path(task_id)}/feedback", {"score": float(score), "name": name, "comment": comment})
+
+    def scores(self, task_id: str) -> list[dict[str, Any]]:
+        return list(self._read(f"{_path(task_id)}/scores")["scores"])
+
+    def backtest(self, /, agent: str, *, budget_usd: float, timeout: float = math.inf, **fields: Any) -> dict[str, Any]:
+        """Starts a backtest, and returns it with its `outcomes` and `runs` once it has ended."""
+        started = self.start_backtest(agent, budget_usd=budget_usd, **fields)
+        return self.wait_backtest(started["backtest_id"], timeout=timeout)
+
+    def start_backtest(
+        self, /, agent: str, *, budget_usd: float, idempotency_key: str | None = None, **fields: object
+    ) -> dict[str, Any]:
+        """`fields` are those of POST /api/v1/backtests, such as `since="7d"` or `task_ids`, and `prompt` or `model`."""
+        key = idempotency_key or uuid.uuid4().hex
+        return dict(self._post("/backtests", {"agent": agent, "budget_usd": budget_usd, **fields}, key))
+
+    def get_backtest(self, backtest_id: str) -> dict[str, Any]:
+        return dict(self._read(_backtest_path(backtest_id)))
+
+    def wait_backtest(self, backtest_id: str, *, timeout: float = math.inf) -> dict[str, Any]:
+        """Returns the completed or cancelled backtest. After a `TimeoutError` it continues."""
+        deadline = time.monotonic() + timeout
+        delay = SHORTEST_POLL_SECONDS / 4
+        while (backtest := self.get_backtest(backtest_id))["status"] == "running":
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"{backtest_id} has finished {backtest['finished']} of {backtest['total']} runs")
+            time.sleep(delay)
+            delay = min(1.5 * delay, BACKTEST_POLL_SECONDS)
+        return backtest
+
+    def backtests(self, agent: str | None = None) -> list[dict[str, Any]]:
+        """The backtests without their runs, newest first."""
+        query = f"?{urlencode({'agent': agent})}" if agent else ""
+        return list(self._read(f"/backtests{query}")["backtests"])
+
+    def backtest_run(self, backtest_id: str, number: int) -> dict[str, Any]:
+        """One run beside its record, from the first difference."""
+        return dict(self._read(f"{_backtest_path(backtest_id)}/runs/{number:d}"))
+
+    def cancel_backtest(self, backtest_id: str) -> dict[str, Any]:
+        return dict(self._post(f"{_backtest_path(backtest_id)}/cancel", {}))
+
+    def delete_backtest(self, backtest_id: str) -> None:
+        retry = within(self._retry_seconds)
+        self._transport.call("DELETE", _backtest_path(backtest_id), timeout=REQUEST_SECONDS, retry=retry)
+
     def data(self, task_id: str, *, step: str | None = None) -> Any:
         """What a worker's agent returned, whatever its size. A plan of several steps needs `step`."""
         query = urlencode({"consistency": "strong"} | ({"step": step} if step else {}))
         return self._read(f"{_path(task_id)}/data?{query}")
 
     def journal(self, task_id: str, *, kinds: Iterable[str] = ()) -> list[dict[str, Any]]:
-        """The entries of the task's journal, oldest first. The `prompt` of a model call has its messages in place."""
+        """The entries of the task's journal, oldest first. A model call has its `prompt` and its `tools` in place."""
         query = {"kind": ",".join([kinds] if isinstance(kinds, str) else kinds)} if kinds else {}
         entries = []
         while True:
@@ -253,6 +320,8 @@ class Client:
             for entry in page["entries"]:
                 if entry.get("prompt"):
                     entry["prompt"] = [page["messages"].get(message) for message in entry["prompt"]]
+                if entry.get("tools"):
+                    entry["tools"] = [page["tools"].get(tool) for tool in entry["tools"]]
                 entries.append(entry)
             if not page["next_cursor"]:
                 return entries
@@ -367,6 +436,12 @@ class Client:
             task._fetch_data = functools.partial(self.data, task.id)
         return task
 
+    def _post(self, path: str, fields: Mapping[str, object], key: str | None = None) -> Any:
+        body = encode({name: value for name, value in fields.items() if value is not None})
+        headers = {"Idempotency-Key": key} if key else {}
+        retry = within(self._retry_seconds)
+        return self._transport.call("POST", path, body, headers, timeout=UPLOAD_SECONDS, retry=retry)
+
     def _read(self, path: str) -> Any:
         return self._transport.call("GET", path, timeout=UPLOAD_SECONDS, retry=within(self._retry_seconds))
 
@@ -475,6 +550,14 @@ def check_conversation_key(key: object) -> None:
 
 def _path(task_id: str) -> str:
     return f"/tasks/{quote(task_id, safe='')}"
+
+
+def _backtest_path(backtest_id: str) -> str:
+    return f"/backtests/{quote(backtest_id, safe='')}"
+
+
+def _query_text(value: object) -> str:
+    return json.dumps(value) if isinstance(value, bool) else str(value)
 
 
 def _poll_seconds(deadline: float) -> int:

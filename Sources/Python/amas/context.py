@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
+from ._backtests.backtest import Backtest
 from ._checkpoints.attempt import POLL_SECONDS, Attempt, attempt_of
 from ._checkpoints.patches import Patches
 from ._checkpoints.scopes import Scope
@@ -35,7 +36,7 @@ from ._waits.conditions import When, seconds_of
 from ._waits.operations import Operations
 from ._worker import proxy
 from ._worker.tool_calls import PublicTools, ToolCall, describing
-from .checkpoint import Checkpoint, FrameworkCheckpoint, Key
+from .checkpoint import AS_CALLED, Checkpoint, FrameworkCheckpoint, Key
 from .client import Task
 from .errors import Interrupted, NonRetryableError
 
@@ -58,7 +59,8 @@ class Context(Opaque):
         job = lease.job
         self._lease: Lease = lease
         self._attempt: Attempt = attempt
-        self._steps: Steps = Steps(attempt, executor)
+        self._backtest: Backtest | None = Backtest(attempt, executor) if lease.is_backtest else None
+        self._steps: Steps = self._backtest or Steps(attempt, executor)
         self._operations: Operations = Operations(attempt, self._steps)
         self._patches: Patches = Patches(attempt)
         self.version: str | None = lease.version
@@ -82,6 +84,9 @@ class Context(Opaque):
         # Whether this is a turn that conversation tokens may read.
         self.is_public: bool = bool((job.get("conversation") or {}).get("public"))
         self._public_tools: PublicTools = PublicTools()
+        # The tools of a framework, and the nodes of a graph, that a backtest may run.
+        self._read_only_tools: frozenset[str] = frozenset()
+        self._read_only_nodes: frozenset[str] = frozenset()
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
 
     @property
@@ -196,8 +201,10 @@ class Context(Opaque):
     def sleep(self, seconds: float) -> None:
         """Like `time.sleep`, but raises `Interrupted` as soon as the lease ends. It holds the slot; see `delay`.
 
-        Inside a checkpoint it also raises `Cancelled`.
+        Inside a checkpoint it also raises `Cancelled`. A backtest skips it outside of checkpoints.
         """
+        if self._backtest and not self._attempt.branch().level.call:
+            seconds = min(seconds, POLL_SECONDS)
         end = time.monotonic() + seconds
         while (left := end - time.monotonic()) > 0 and not self.cancelled:
             if self._lease.is_cancelling:
@@ -299,7 +306,7 @@ class Context(Opaque):
             terms["public"] = True
         if timeout is not None:
             terms["timeout_seconds"] = max(1, math.ceil(seconds_of(timeout)))
-        granted = approvals.request(self._attempt, self._steps.store, name, subject, details or {}, terms, _caller(1))
+        granted = approvals.request(self._attempt, self._steps, name, subject, details or {}, terms, _caller(1))
         return Approval(granted["approved_by"], granted["reason"])
 
     def approval(
@@ -437,7 +444,9 @@ class Context(Opaque):
     ) -> Call:
         options = name if isinstance(name, Checkpoint) else Checkpoint(name)
         is_framework = isinstance(options, FrameworkCheckpoint)
-        call = Call(options, self._attempt.branch(), function, args, kwargs, _caller(2), is_framework)
+        recorded_as = options.recorded_as if isinstance(options, FrameworkCheckpoint) else AS_CALLED
+        branch = self._attempt.branch()
+        call = Call(options, branch, function, args, kwargs, _caller(2), is_framework, recorded_as=recorded_as)
         self._steps.begin(call)
         return call
 

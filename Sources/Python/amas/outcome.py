@@ -6,6 +6,7 @@ import math
 from dataclasses import dataclass
 from typing import Any
 
+from ._backtests.left_over import store_left_over
 from ._checkpoints.attempt import RELEASE, Attempt
 from ._checkpoints.divergence import Diverged
 from ._checkpoints.dry_replay import DryReplay, PathEnded
@@ -63,6 +64,9 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
             return False
         attempt.is_reported = True
     attempt.lease.check()
+    if attempt.lease.is_backtest:
+        _report_backtest(attempt, value)
+        return True
     if attempt.dry_replay:
         _report_dry_replay(attempt, attempt.dry_replay)
         return True
@@ -72,6 +76,8 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
         attempt.guard.report_suspicions(is_cut_short=suspension is not None and "approval" in suspension)
     try:
         if suspension is None:
+            if attempt.lease.is_recorded:
+                store_left_over(attempt)
             _succeed(attempt, value)
         elif isinstance(suspension, BaseException):
             _fail(attempt, suspension)
@@ -103,15 +109,39 @@ def _report_dry_replay(attempt: Attempt, dry_replay: DryReplay) -> None:
         _complete(attempt, RELEASE, "the release")
         return
     if isinstance(ending, PathEnded | Cancelled):
-        outcome, message = "matches", dry_replay.summary()
-    elif isinstance(ending, Diverged):
-        outcome, message = "diverged", str(ending)
+        replay = _replay(attempt, "matches", dry_replay.summary())
     else:
-        log.warning("the dry replay of %s failed", attempt.lease.job["task_id"], exc_info=ending)
-        decisive = min(_leaves(ending), key=_precedence)
-        outcome, message = "failed", f"{type(decisive).__name__}: {message_of(decisive)}"
-    replay = {"outcome": outcome, "message": clean(attempt.lease.redact(message), ERROR_BYTES)}
+        replay = _unfinished_replay(attempt, ending)
     _complete(attempt, {"replay": replay}, "the outcome of the dry replay")
+
+
+def _report_backtest(attempt: Attempt, value: object) -> None:
+    ending = attempt.suspension
+    if isinstance(ending, dict):
+        _complete(attempt, RELEASE, "the release")
+        return
+    backtest = attempt.context._backtest if isinstance(attempt.context, Context) else None
+    findings = backtest.findings(has_returned=ending is None) if backtest else {}
+    subject = "the outcome of the backtest"
+    try:
+        if ending is None:
+            _succeed(attempt, value, replay=_replay(attempt, "matches", "The agent has returned.") | findings)
+        else:
+            _complete(attempt, {"replay": _unfinished_replay(attempt, ending) | findings}, subject)
+    except NonRetryableError as rejection:
+        _complete(attempt, {"replay": _unfinished_replay(attempt, rejection)}, subject)
+
+
+def _unfinished_replay(attempt: Attempt, ending: BaseException) -> dict[str, object]:
+    if isinstance(ending, Diverged):
+        return _replay(attempt, "diverged", str(ending))
+    log.warning("the dry replay of %s failed", attempt.lease.job["task_id"], exc_info=ending)
+    decisive = min(_leaves(ending), key=_precedence)
+    return _replay(attempt, "failed", f"{type(decisive).__name__}: {message_of(decisive)}")
+
+
+def _replay(attempt: Attempt, outcome: str, message: str) -> dict[str, object]:
+    return {"outcome": outcome, "message": clean(attempt.lease.redact(message), ERROR_BYTES)}
 
 
 def _complete(
@@ -130,11 +160,10 @@ def _complete(
     lease.transport.announce(f"{lease.job['agent']} {outcome}:", lease.job["task_id"])
 
 
-def _succeed(attempt: Attempt, value: object) -> None:
-    fields: dict[str, object] = {}
+def _succeed(attempt: Attempt, value: object, **fields: object) -> None:
     if isinstance(value, Result):
         given = {"summary": value.summary, "output": value.output, "quality": value.quality}
-        fields = {name: field for name, field in given.items() if field is not None}
+        fields |= {name: field for name, field in given.items() if field is not None}
         value = value.data
     if isinstance(attempt.context, Context) and attempt.context._turn:
         fields["conversation"] = attempt.context._turn.change()

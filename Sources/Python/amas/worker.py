@@ -13,6 +13,7 @@ import uuid
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar, overload
 
+from ._backtests.backtest import stop_if_overdue
 from ._checkpoints.slots import MOST_LEASES, Slots
 from ._replay.current import Inside
 from ._transport.endpoints import Transport, log, within
@@ -115,6 +116,9 @@ class Worker:
         public_tools: Sequence[str] = ...,
         public_approvals: Sequence[str] = ...,
         replay_model_calls: bool = ...,
+        record_days: int = ...,
+        read_only_tools: Sequence[str] = ...,
+        read_only_nodes: Sequence[str] = ...,
         child_task_types: Sequence[str] = ...,
         cancel_grace_seconds: int = ...,
         **definition: object,
@@ -129,6 +133,9 @@ class Worker:
         With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
         The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
         and decides the approvals of those in `public_approvals`.
+
+        With `record_days`, the cluster keeps its completed tasks that long for backtests. A backtest may run the
+        framework's tools in `read_only_tools`, and the LangGraph nodes in `read_only_nodes`.
         """
         definitions.validate(definition)
 
@@ -237,7 +244,7 @@ class Worker:
         if any(definition.get("conversation") for definition in self._definitions):
             fields["conversations"] = True
         if self.version:
-            fields |= {"version": self.version, "features": ["dry_replay"]}
+            fields["version"] = self.version
 
         def accept(job: Job) -> None:
             try:
@@ -284,6 +291,7 @@ class Worker:
         while not self._stopped.wait(HEARTBEAT_SECONDS):
             self._release(self._runner.replace_blocked_loop(ABANDON_SECONDS))
             for attempt in self._runner.attempts():
+                stop_if_overdue(attempt)
                 if attempt.lease.ended.is_set() and time.monotonic() > attempt.lease.ended_at + ABANDON_SECONDS:
                     self._abandon(attempt.lease)
 

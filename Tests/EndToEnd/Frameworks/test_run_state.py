@@ -166,7 +166,7 @@ def test_a_cache_hit_that_the_release_has_not_stored_is_no_divergence(start, mon
     calls.clear()
     with monkeypatch.context() as release:
         release.setattr(GraphRun, "__init__", keep_cache)
-        release.setattr("amas.adapters._runs.FrameworkCheckpoint", amas.Checkpoint)
+        release.setattr("amas.context.FrameworkCheckpoint", type("Unused", (), {}))
         run = start(function, interrupt=False, version=version)
     if not is_still_cached:
         graph.clear_cache()

@@ -19,7 +19,7 @@ from types import FrameType
 from typing import Any
 
 from .._replay.current import branch_of_context, is_on_event_loop
-from .._replay.tree import Level, tick
+from .._replay.tree import Branch, Level, tick
 
 # How far above a blocked thread's innermost frame the call that blocks it can be.
 JOIN_DEPTH: int = 5
@@ -115,15 +115,19 @@ class Activity:
 
     def has_timer(self) -> bool:
         """Whether an `asyncio.sleep` or an asyncio timeout is running, which would not survive a suspension."""
-        for loop in {task.get_loop() for task in self._live_tasks()}:
-            # A timer that is due moves from the first list to the second.
-            for handle in [*getattr(loop, "_scheduled", ()), *getattr(loop, "_ready", ())]:
-                if isinstance(handle, asyncio.TimerHandle) and not handle.cancelled():
-                    branch = branch_of_context(getattr(handle, "_context", {}))
-                    if branch and branch.level.attempt is self._top.attempt:
-                        return True
+        if any(any(self.timers(loop)) for loop in {task.get_loop() for task in self._live_tasks()}):
+            return True
         timers = (reference() for reference in self._timers.copy())
         return any(timer and not timer.cancelled() for timer in timers)
+
+    def timers(self, loop: asyncio.AbstractEventLoop) -> Iterator[tuple[asyncio.TimerHandle, Branch]]:
+        """The attempt's timers on a standard event loop."""
+        # A timer that is due moves from the first list to the second.
+        for handle in [*getattr(loop, "_scheduled", ()), *getattr(loop, "_ready", ())]:
+            if isinstance(handle, asyncio.TimerHandle) and not handle.cancelled():
+                branch = branch_of_context(getattr(handle, "_context", {}))
+                if branch and branch.level.attempt is self._top.attempt:
+                    yield handle, branch
 
     def positions(self) -> set[object]:
         """Differs from an earlier result if a task or a thread has moved on."""

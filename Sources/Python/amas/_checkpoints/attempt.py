@@ -23,7 +23,6 @@ from .activity import Activity
 from .divergence import Diverged, Guard
 from .dry_replay import DryReplay
 from .failures import SpreadingFailures
-from .holding import Delays
 from .model_calls import ModelCalls
 from .slots import Slots
 from .untracked import UntrackedTasks
@@ -61,7 +60,9 @@ class Attempt:
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()
         self.guard: Guard = Guard(self)
-        self.dry_replay: DryReplay | None = DryReplay(self, self.guard) if lease.is_dry else None
+        self.dry_replay: DryReplay | None = None
+        if lease.is_dry and not lease.is_backtest:
+            self.dry_replay = DryReplay(self, self.guard)
         # The checkpoints and waits that it has begun, also those that it has replayed.
         self.calls: int = 0
         self.model_calls: ModelCalls = ModelCalls(lease, self.running)
@@ -85,7 +86,9 @@ class Attempt:
 
     def load(self) -> None:
         self.history.load(self.lease, self.stream.add_stored_part)
-        self.guard.path = StoredPath(self.history)
+        # A backtest may leave the stored path.
+        if not self.lease.is_backtest:
+            self.guard.path = StoredPath(self.history)
 
     def notes_for(self, branch: Branch, is_framework: bool) -> Notes:
         """For a call that the caller's branch is about to make."""
@@ -104,13 +107,6 @@ class Attempt:
     def is_replaying(self, branch: Branch) -> bool:
         with self.lease.lock:
             return self.lease.is_dry or self.guard.path.is_replaying(branch)
-
-    def clearance(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
-        """Yields delays until a call without a stored outcome may act. In a dry replay it never may."""
-        yield from self.guard.check_call(call, may_wait, takes_message)
-        self.check(only_replays=False)
-        if self.dry_replay:
-            yield from self.dry_replay.stop_before(call, may_wait)
 
     def branch(self) -> Branch:
         return self.known_branch() or self.top.unknown_branch()

@@ -37,7 +37,7 @@ class ModelCalls:
     @contextlib.contextmanager
     def running(self, headers: dict[str, str], body: bytes) -> Iterator[ModelCall]:
         call = ModelCall(headers, body)
-        if not self._lease.job.get("replay_model_calls"):
+        if not self._lease.stores_model_calls:
             yield call
             return
         digest = hashlib.sha256(body).digest()

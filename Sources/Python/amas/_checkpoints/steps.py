@@ -21,6 +21,7 @@ from .._transport.flushes import Writing, run_blocking
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
 from .background import BackgroundWrite, result_of
+from .holding import Delays
 from .match_checks import check_match
 from .store import Store
 from .tracing import checkpoint_span
@@ -72,11 +73,7 @@ class Steps:
         names = self._attempt.history.checkpoints
         name = call.identity.prefix + call.identity.base
         if not names.claim(name):
-            problem = (
-                f"checkpoint {call.options.name!r} was called a second time with the key {call.options.key!r}, at "
-                f"{call.identity.site}. Give each call its own key; to try one again, use a RetryPolicy."
-            )
-            self._attempt.suspend(NonRetryableError(problem))
+            self._attempt.suspend(repeated_key(call))
         call.name = name
         call.identity = call.identity._replace(position=1)
         call.entry = names.entries.get(name)
@@ -93,7 +90,7 @@ class Steps:
                 self._attempt.check()
                 outcome = _outcome_of(self.store.replay, call, entry)
             else:
-                self._attempt.guard.hold(self._attempt.clearance(call, may_block))
+                self._attempt.guard.hold(self.clearance(call, may_block))
                 outcome = self._execute(call, function)
             if may_block:
                 wait_for_turn(call, is_replay=bool(entry))
@@ -108,7 +105,7 @@ class Steps:
             if entry := finished_entry(call):
                 outcome = await self.replay_async(call, entry)
             else:
-                await self._attempt.guard.hold_async(self._attempt.clearance(call, may_wait=True))
+                await self._attempt.guard.hold_async(self.clearance(call, may_wait=True))
                 outcome = await self._supervise(call, function)
             await wait_for_turn_async(call)
         finally:
@@ -117,6 +114,13 @@ class Steps:
             await self._attempt.settle_async()
         self._attempt.failures.note(outcome[1])
         return unwrap(outcome)
+
+    def clearance(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
+        """Yields delays until a call without a stored outcome may act. In a dry replay it never may."""
+        yield from self._attempt.guard.check_call(call, may_wait, takes_message)
+        self._attempt.check(only_replays=False)
+        if dry_replay := self._attempt.dry_replay:
+            yield from dry_replay.stop_before(call, may_wait)
 
     def bind_key(self, call: Call) -> None:
         """Records whose idempotency key this is, so that a replay notices if another call would get it."""
@@ -395,6 +399,13 @@ class Steps:
 
 def finished_entry(call: Call) -> Entry | None:
     return call.entry if call.entry and not call.entry.is_pending else None
+
+
+def repeated_key(call: Call) -> NonRetryableError:
+    return NonRetryableError(
+        f"checkpoint {call.options.name!r} was called a second time with the key {call.options.key!r}, at "
+        f"{call.identity.site}. Give each call its own key; to try one again, use a RetryPolicy."
+    )
 
 
 def _ticket(entry: Entry) -> Ticket | None:

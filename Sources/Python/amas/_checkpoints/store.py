@@ -100,7 +100,7 @@ class Store:
         if not is_small(value):
             # Its conversion must not block the event loop that all async agents share.
             yield None
-        encoded, restored = self._encode(call, value)
+        encoded, restored = self.encode(call, value)
         yield from self._writing(call, {}, encoded)
         return restored
 
@@ -212,7 +212,8 @@ class Store:
         self.note_stored(call, {}, encode(value))
         return value
 
-    def _encode(self, call: Call, value: object) -> tuple[bytes, object]:
+    def encode(self, call: Call, value: object) -> tuple[bytes, object]:
+        """The JSON, and the value as a replay returns it."""
         subject = f"checkpoint {call.name!r}"
         encoded = _plain(value) if call.options.returns is None else None
         if encoded is not None:

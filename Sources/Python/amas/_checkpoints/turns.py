@@ -31,5 +31,6 @@ def pass_turn(call: Call) -> None:
         call.branch.waiting = None
         if call not in attempt.running:
             call.arguments = None
+            call.inputs = None
     if call.identity.ticket and call.branch.level.order:
         call.branch.level.order.finish(call.identity.ticket)

@@ -58,14 +58,14 @@ class ContentReader:
     def _token(self, value: object, seen: Containers, skips_clocks: bool) -> str:
         self._count += 1
         if (text := scalar(value)) is not None:
-            return "clock" if skips_clocks and _is_clock_reading(value) else text
+            return "clock" if skips_clocks and is_clock_reading(value) else text
         if known := seen.get(id(value)) or self._large.get(id(value)):
             return known[1]
         seen[id(value)] = value, "cycle"
         start = self._count
         # The times in a framework's own fields are always clock readings.
         is_framework = is_framework_object(value)
-        token = _checksum([self._token(part, seen, is_framework) for part in _parts(value, sys.maxsize)])
+        token = _checksum([self._token(part, seen, is_framework) for part in parts_of(value, sys.maxsize)])
         seen[id(value)] = value, token
         if self._count - start > MOST_VALUES:
             self._large[id(value)] = value, token
@@ -167,7 +167,7 @@ class _Reader:
 
     def _token(self, value: object, depth: int) -> str:
         self._budget -= 1
-        if _is_clock_reading(value):
+        if is_clock_reading(value):
             self._is_incomplete = True
             return "clock"
         if (text := scalar(value)) is not None:
@@ -198,7 +198,7 @@ class _Reader:
                 return list(map(text_token, texts))
         is_unread = depth >= MOST_DEPTH or (isinstance(value, set | frozenset) and len(value) > MOST_VALUES)
         self._is_incomplete |= is_unread
-        parts = () if is_unread else _parts(value, MOST_VALUES)
+        parts = () if is_unread else parts_of(value, MOST_VALUES)
         return [self._token(part, depth + 1) for part in takewhile(lambda _: self._budget > 0, parts)]
 
 
@@ -225,7 +225,7 @@ def _checksum(tokens: list[str]) -> str:
     return format(zlib.crc32("\0".join(tokens).encode(errors="replace")) >> 8, "x")
 
 
-def _is_clock_reading(value: object) -> bool:
+def is_clock_reading(value: object) -> bool:
     if isinstance(value, float):
         return float(f"{value:.{_EXACT_DIGITS}g}") != value
     if isinstance(value, datetime.datetime):
@@ -233,7 +233,7 @@ def _is_clock_reading(value: object) -> bool:
     return isinstance(value, str) and bool(_CLOCK_TEXT.fullmatch(value))
 
 
-def _parts(value: Any, most_fields: int) -> Iterable[object]:
+def parts_of(value: Any, most_fields: int) -> Iterable[object]:
     if isinstance(value, list | tuple):
         return value
     if isinstance(value, set | frozenset):
@@ -249,7 +249,7 @@ def _sorted_names(value: object, fields: Mapping[Any, object], most_fields: int)
 
 @functools.lru_cache(maxsize=16)
 def _read_names(names: tuple[str, ...]) -> list[str]:
-    """The fields that `_parts` reads from any dictionary with these names, in its order."""
+    """The fields that `parts_of` reads from any dictionary with these names, in its order."""
     fields = dict.fromkeys(names)
     return _sorted_names(fields, without_run_data(fields, fields), MOST_VALUES)
 

@@ -1,5 +1,6 @@
 """The identity that is stored with a checkpoint, and with which a replay recognises its call."""
 
+import enum
 import functools
 import json
 import os
@@ -15,6 +16,14 @@ SITE_BYTES: int = 80
 CALL_BYTES: int = 1_024
 # The attempt, and a number that increases within it.
 Ticket = tuple[int, int]
+
+
+class Role(enum.IntEnum):
+    """What a call of a recorded task is to a backtest."""
+
+    EFFECT = 0
+    READ_ONLY = 1
+    MODEL_TURN = 2
 
 
 class Notes(NamedTuple):
@@ -42,6 +51,11 @@ class Notes(NamedTuple):
     track: str | None = None
     # True if another version has begun the call.
     is_inherited: bool = False
+    # The rest is only in recorded tasks. This is a digest of all arguments.
+    inputs: str = ""
+    role: int = Role.EFFECT
+    # A digest of `RecordedAs.kind` and its run.
+    kind: str = ""
 
     @property
     def code(self) -> str:

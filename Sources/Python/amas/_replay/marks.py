@@ -7,13 +7,12 @@ from dataclasses import dataclass
 from .entry import Entry
 from .history import History
 from .identity import NO_NOTES, Identity, Notes
-from .tree import digest
+from .tree import RUN_TRACK, digest
 
 # The path of a part of a framework's run is a digest without a number.
 _PART_PATH: re.Pattern[str] = re.compile(r"\.[0-9a-f]{10}")
 _MESSAGE_WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select)\)")
 _WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select|delay|join|decision)\)")
-RUN_TRACK: str = "run "
 
 
 @dataclass(eq=False, slots=True)

@@ -86,9 +86,12 @@ class Order:
         if self._next < len(self._tickets) and (wake := self._waiting.pop(self._tickets[self._next], None)):
             wake()
 
+    def _longest_stall(self) -> float:
+        return self._stall_seconds
+
     def _skip_if_stalled(self) -> None:
         with self._lock:
-            if not self._waiting or time.monotonic() - self._moved_at < self._stall_seconds:
+            if not self._waiting or time.monotonic() - self._moved_at < self._longest_stall():
                 return
             self._stall_seconds = LATER_STALL_SECONDS
             while self._tickets[self._next] not in self._waiting:

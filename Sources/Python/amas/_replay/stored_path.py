@@ -13,9 +13,9 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from .history import History
-from .marks import RUN_TRACK, Mark, Marks, starts_of
+from .marks import Mark, Marks, starts_of
 from .released_lambdas import ReleasedLambdas
-from .tree import Branch, Call, Level, handled_error
+from .tree import RUN_TRACK, Branch, Call, Level, handled_error
 
 
 class Place(NamedTuple):

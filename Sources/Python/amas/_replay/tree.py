@@ -10,19 +10,22 @@ from typing import Protocol
 
 from .._digests.fingerprint import MUTATED, UNREAD, Fingerprint, fingerprint
 from .._digests.functions import function_digests
+from .._digests.inputs import Inputs
 from .._digests.prefixes import PrefixCache
 from .._digests.subjects import subjects_of
 from .._transport.lease import Lease
 from .._values.exceptions import members_of
-from ..checkpoint import Checkpoint
+from ..checkpoint import AS_CALLED, Checkpoint, RecordedAs
 from ..errors import Cancelled, Interrupted, Rejected
 from .entry import Entry
 from .handlers import caught_error
-from .identity import Identity, Notes, describe_site
+from .identity import Identity, Notes, Role, describe_site
 from .order import Order
 
 # The path of the threads and tasks whose start was not observed.
 UNKNOWN: str = "?"
+# Starts the track of a framework's run.
+RUN_TRACK: str = "run "
 PATH_CHARACTERS: int = 160
 MOST_CONTEXTS: int = 16
 # A logical clock that orders the events of this process.
@@ -279,6 +282,10 @@ class Branch:
             branches.append(parent)
         return branches
 
+    def enclosing_run(self) -> str:
+        """Identifies the innermost run of a framework that this branch works for. Empty outside of runs."""
+        return next((each.level.prefix + each.track for each in self.lineage() if each.track.startswith(RUN_TRACK)), "")
+
     def check_not_replaced(self) -> None:
         """Stops a branch that a failed try has left behind. The caller holds the attempt's lock."""
         level = self.level
@@ -310,6 +317,7 @@ class Call:
         site: tuple[str, int],
         is_framework: bool = False,
         has_key: bool = True,
+        recorded_as: RecordedAs = AS_CALLED,
     ) -> None:
         self.options: Checkpoint = options
         self.branch: Branch = branch
@@ -341,6 +349,12 @@ class Call:
         if options.key is None and has_key and not is_framework:
             body, function_name = function_digests(function)
             notes = notes._replace(body=body, function=function_name)
+        self.recorded_as: RecordedAs = recorded_as
+        # Set in a recorded task and in a backtest, until the call has ended.
+        self.inputs: Inputs | None = None
+        if branch.level.attempt.lease.is_recorded:
+            self.inputs = self._read_inputs(args, kwargs)
+            notes = self._notes_for_record(notes, self.inputs)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
             branch.level.prefix, base, branch.path, 0, 0, digests, subjects, place, notes=notes
@@ -389,6 +403,10 @@ class Call:
 
     def discount_mutations(self) -> None:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""
+        if inputs := self.inputs:
+            self.inputs = None
+            notes = self.identity.notes._replace(inputs=inputs.digest_after_call())
+            self.identity = self.identity._replace(notes=notes)
         if arguments := self.arguments:
             self.arguments = None
             prefixes = self.branch.level.attempt.prefixes
@@ -405,6 +423,23 @@ class Call:
     @property
     def is_inside_retry(self) -> bool:
         return bool(self.branch.level.call) and any(outer.options.retry for outer in self.branch.enclosing_calls())
+
+    @property
+    def is_read_only(self) -> bool:
+        return self.options.read_only or self.recorded_as.is_read_only
+
+    def _read_inputs(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Inputs:
+        volatile = self.branch.level.attempt.lease.volatile_texts
+        if self.options.key is None and self.recorded_as.arguments is None:
+            return Inputs(self.function, args, kwargs, volatile)
+        return Inputs(None, self.recorded_as.arguments or (), {}, volatile)
+
+    def _notes_for_record(self, notes: Notes, inputs: Inputs) -> Notes:
+        if self.recorded_as.kind:
+            scope = self.branch.enclosing_run() or self.branch.level.prefix + self.branch.scope
+            notes = notes._replace(kind=digest(f"{scope} {self.recorded_as.kind}"))
+        role = Role.READ_ONLY if self.is_read_only else Role.EFFECT
+        return notes._replace(inputs=inputs.digest(), role=Role.MODEL_TURN if self.recorded_as.is_model_turn else role)
 
 
 def is_compensating(branch: Branch) -> bool:

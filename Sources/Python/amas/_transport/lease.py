@@ -54,6 +54,12 @@ class Lease:
         # The version of the worker's code.
         self.version: str | None = version
         self.is_dry: bool = bool(job.get("dry_replay"))
+        # A backtest is a dry replay of a finished task.
+        self.is_backtest: bool = bool(job.get("backtest"))
+        # True if the agent has `record_days`.
+        self.is_recorded: bool = bool(job.get("recorded"))
+        # The key and the address for model calls, which are new in each attempt.
+        self.volatile_texts: set[str] = {self.token}
         # False in a cluster that would reject the fields for a divergence.
         self.reports_divergence: bool = "divergence" in job.get("features", ())
         self.reports_tools: bool = "tool_spans" in job.get("features", ())
@@ -71,6 +77,10 @@ class Lease:
         self.progress: dict[str, object] = {}
         self.sent_progress: dict[str, object] = self.progress
         self._claimed_at: float = time.monotonic()
+
+    @property
+    def stores_model_calls(self) -> bool:
+        return self.is_recorded or bool(self.job.get("replay_model_calls"))
 
     def elapsed(self) -> float:
         """The seconds since the claim, in which the protocol expresses times."""

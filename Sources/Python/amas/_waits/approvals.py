@@ -5,9 +5,11 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from .._backtests.backtest import Backtest
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.holding import Delays
 from .._checkpoints.match_checks import check_subject
+from .._checkpoints.steps import Steps
 from .._checkpoints.store import Store
 from .._replay import cancellation
 from .._replay.current import is_on_event_loop
@@ -16,13 +18,13 @@ from .._replay.matching import Matcher
 from .._replay.mismatch import AmbiguousCall
 from .._replay.tree import UNKNOWN, Call
 from .._transport.lease import checked_json
-from ..checkpoint import Checkpoint
+from ..checkpoint import Checkpoint, RecordedAs
 from ..errors import Cancelled, Rejected
 
 
 def request(
     attempt: Attempt,
-    store: Store,
+    steps: Steps,
     name: str,
     subject: str | None,
     details: Mapping[str, object],
@@ -36,7 +38,12 @@ def request(
     branch = attempt.branch()
     # Without a branch only the arguments identify the request, and a subject may change between attempts.
     arguments = (details or subject,) if branch.path == UNKNOWN else (subject, details)
-    call = Call(Checkpoint(name), branch, request, arguments, {}, site)
+    # An adapter's name for the request has the ID of a tool call. The recorded details are those of the decision.
+    kind = f"approval {subject if subject and branch.enclosing_run() else name}"
+    recorded_as = RecordedAs(kind, () if details else (subject,))
+    call = Call(Checkpoint(name), branch, request, arguments, {}, site, recorded_as=recorded_as)
+    if isinstance(steps, Backtest):
+        return _granted(call, steps.decision(call, subject, details))
     call.follows_new_work = not details and attempt.guard.follows_new_work(call)
     _name(attempt, call)
     if not details:
@@ -49,10 +56,7 @@ def request(
             attempt.caught.note_value(call)
             is_stray = bool(call.entry and call.entry.identity and call.entry.identity.notes.is_stray)
             attempt.guard.path.note_passed(branch, decision["sequence"], is_stray)
-        if "approved_by" not in decision:
-            user = None if decision["timed_out"] else decision["rejected_by"]
-            raise Rejected(call.name, user, decision["reason"] or "", decision["timed_out"])
-        return decision
+        return _granted(call, decision)
     if attempt.lease.is_cancelling:
         # No user can decide it any more, so a replay also ends up here.
         attempt.check()
@@ -61,8 +65,15 @@ def request(
     attempt.guard.hold(_clearance(attempt, call, details))
     with attempt.lease.lock:
         if attempt.suspension is None:
-            attempt.before_completion = functools.partial(_record_owner, attempt, store, call)
+            attempt.before_completion = functools.partial(_record_owner, attempt, steps.store, call)
         attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details, **terms}})
+
+
+def _granted(call: Call, decision: dict[str, Any]) -> dict[str, Any]:
+    if "approved_by" not in decision:
+        user = None if decision["timed_out"] else decision["rejected_by"]
+        raise Rejected(call.name, user, decision["reason"] or "", decision["timed_out"])
+    return decision
 
 
 def _clearance(attempt: Attempt, call: Call, details: Mapping[str, object]) -> Delays:
@@ -102,7 +113,7 @@ def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     )
     notes = call.identity.notes
     # With a version, a replay compares the subject, and the request's time bounds its wait for a timeout before it.
-    has_notes = notes.is_unwinding or notes.is_stray or notes.version
+    has_notes = notes.is_unwinding or notes.is_stray or notes.version or notes.inputs
     if (is_needed or has_notes) and not call.entry and len(name.encode()) <= NAME_BYTES:
         fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
         attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

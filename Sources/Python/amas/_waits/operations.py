@@ -14,11 +14,11 @@ from .._checkpoints.steps import Steps
 from .._checkpoints.store import CancelledChild, NewChild, NewTurn
 from .._operations import Selected
 from .._replay.current import is_on_event_loop
-from .._replay.tree import Call
+from .._replay.tree import Branch, Call
 from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.conversion import to_plain_json
 from .._values.encoding import clean
-from ..checkpoint import Checkpoint
+from ..checkpoint import AS_CALLED, Checkpoint, RecordedAs
 from ..client import FINISHED, Task
 from ..errors import NonRetryableError, Rejected
 from .conditions import (
@@ -224,7 +224,9 @@ class Operations:
         else:
             name = f"(spawn) {clean(str(request.task['task_type']), LABEL_BYTES)}"
             arguments = digest_of([json.dumps(request.task, sort_keys=True)]), request.is_detached
-        call = Call(Checkpoint(name), self._attempt.branch(), _returning, arguments, {}, site, has_key=False)
+        branch = self._attempt.branch()
+        recorded_as = _recorded_as(request, branch) if self._attempt.lease.is_recorded else AS_CALLED
+        call = Call(Checkpoint(name), branch, _returning, arguments, {}, site, has_key=False, recorded_as=recorded_as)
         call.started_seconds = self._attempt.lease.elapsed()
         if isinstance(request, _WaitFor):
             # A wait in an `except` clause undoes nothing, so an error that is raised again after it is still retried.
@@ -235,6 +237,18 @@ class Operations:
     def _read(self, ids: list[str]) -> object:
         subject = "the request for the children's results"
         return self._attempt.lease.post("children", {"task_ids": ids}, subject, timeout=DOWNLOAD_SECONDS)["tasks"]
+
+
+def _recorded_as(request: Request, branch: Branch) -> RecordedAs:
+    if isinstance(request, NewChild):
+        return RecordedAs(arguments=(request.task | {"detached": request.is_detached},))
+    if isinstance(request, NewTurn):
+        return RecordedAs(arguments=(request.message,))
+    if isinstance(request, _WaitFor) and (asked := request.conditions.get("approval")):
+        # An adapter's name for the request has the ID of a tool call.
+        kind = f"decision {asked['subject' if branch.enclosing_run() else 'name']}"
+        return RecordedAs(kind, (asked["details"] or asked["subject"],), is_wait=True)
+    return RecordedAs(is_wait=isinstance(request, _WaitFor))
 
 
 async def _returning(value: Value) -> Value:

@@ -85,7 +85,7 @@ class Waits:
 
     def _clearance(self, wait: Wait) -> Delays:
         if not finished_entry(wait.call):
-            yield from self._attempt.clearance(wait.call, may_wait=True, takes_message=bool(wait.topics))
+            yield from self._steps.clearance(wait.call, may_wait=True, takes_message=bool(wait.topics))
 
     async def _replay_async(self, wait: Wait, entry: Entry) -> None:
         call = wait.call

@@ -26,7 +26,10 @@ class Claims:
     ) -> None:
         """`free_slots` gets the number of leases that are about to end."""
         self._transport: Transport = transport
-        self._fields: bytes = encode(fields)[:-1]
+        has_version = "version" in fields
+        announcing = fields | {"features": ["dry_replay", "backtest"] if has_version else ["backtest"]}
+        # By protocol. A cluster that has neither protocol 3 nor versions rejects `features`.
+        self._fields: dict[int, bytes] = {3: encode(announcing), 2: encode(announcing if has_version else fields)}
         self._free_slots: Callable[[int], int] = free_slots
         self._accept: Callable[[Job], None] = accept
         self._protocol: int = 3
@@ -65,7 +68,8 @@ class Claims:
             self._open.release()
 
     def _body(self, count: int) -> bytes:
-        return b'%b,"max":%d,"protocol":%d}' % (self._fields, min(count, JOBS_PER_CLAIM), self._protocol)
+        fields = self._fields[self._protocol][:-1]
+        return b'%b,"max":%d,"protocol":%d}' % (fields, min(count, JOBS_PER_CLAIM), self._protocol)
 
     def _request(self, count: int) -> list[Job]:
         headers = {"Prefer": f"wait={CLAIM_WAIT_SECONDS}"}
@@ -74,7 +78,7 @@ class Claims:
                 "POST", "/work/claim", self._body(count), headers, timeout=CLAIM_TIMEOUT_SECONDS, retry=within(0)
             )
         except APIError as error:
-            is_unknown = any(entry["field"] == "protocol" for entry in error.problem.get("errors", []))
+            is_unknown = any(entry["field"] in ("protocol", "features") for entry in error.problem.get("errors", []))
             if self._protocol == 2 or not (is_unknown or error.code == "wrong_state"):
                 raise
             self._protocol = 2

@@ -16,9 +16,13 @@ from .tool_calls import PublicTools
 # A job has these. Without `child_task_types`, `ctx.spawn` fails by itself.
 JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds", "conversation")
 OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
+PUBLIC_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
 # The cluster does not get these, so they follow the version of the code.
-LOCAL_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
+LOCAL_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes")
+# An older cluster rejects these fields, so they are sent only if they are switched on.
+NEWER_OPTIONS: tuple[str, ...] = ("conversation", "record_days")
 LONGEST_GRACE_SECONDS: int = 3_600
+MOST_RECORD_DAYS: int = 365
 
 
 def validate(definition: Mapping[str, object]) -> None:
@@ -26,25 +30,26 @@ def validate(definition: Mapping[str, object]) -> None:
     for name in "replay_model_calls", "conversation":
         if not isinstance(value := definition.get(name, False), bool):
             raise TypeError(f"{name} is {value!r}; it must be True or False")
-    grace = definition.get("cancel_grace_seconds", 0)
-    if type(grace) is not int or not 0 <= grace <= LONGEST_GRACE_SECONDS:
-        raise ValueError(f"cancel_grace_seconds is {grace!r}; it must be an integer from 0 to {LONGEST_GRACE_SECONDS}")
+    for name, limit in ("cancel_grace_seconds", LONGEST_GRACE_SECONDS), ("record_days", MOST_RECORD_DAYS):
+        number = definition.get(name, 0)
+        if type(number) is not int or not 0 <= number <= limit:
+            raise ValueError(f"{name} is {number!r}; it must be an integer from 0 to {limit}")
     types = definition.get("child_task_types", [])
     if not isinstance(types, list | tuple) or not all(isinstance(name, str) for name in types):
         raise TypeError(f"child_task_types is {types!r}; it must be a list of task types")
     for option in LOCAL_OPTIONS:
         tools = definition.get(option, [])
         if not isinstance(tools, list | tuple) or not all(isinstance(name, str) for name in tools):
-            raise TypeError(f"{option} is {tools!r}; it must be a list of tool names")
-        if tools and not definition.get("conversation"):
+            noun = "node" if option == "read_only_nodes" else "tool"
+            raise TypeError(f"{option} is {tools!r}; it must be a list of {noun} names")
+        if tools and option in PUBLIC_OPTIONS and not definition.get("conversation"):
             raise ValueError(f"{option} needs conversation=True")
 
 
 def create(transport: Transport, definition: Mapping[str, Any]) -> None:
     headers = {"Idempotency-Key": uuid.uuid4().hex}
     definition = {name: value for name, value in definition.items() if name not in LOCAL_OPTIONS}
-    # A cluster without conversations rejects the field.
-    body = encode({name: value for name, value in definition.items() if name != "conversation" or value})
+    body = encode({name: value for name, value in definition.items() if name not in NEWER_OPTIONS or value})
     try:
         transport.call("POST", "/agents", body, headers, timeout=CALL_SECONDS, retry=within(0))
     except APIError as error:
@@ -58,7 +63,7 @@ def create(transport: Transport, definition: Mapping[str, Any]) -> None:
 def guarded(function: Callable[[Context], object], definition: Mapping[str, Any]) -> Callable[[Context], object]:
     """Checks each job too: a worker key cannot read definitions, and a user can change one at any time."""
     if definition.keys().isdisjoint(JOB_OPTIONS):
-        return function
+        return with_local_options(function, definition)
 
     @functools.wraps(function)
     def agent(context: Context) -> object:
@@ -66,10 +71,10 @@ def guarded(function: Callable[[Context], object], definition: Mapping[str, Any]
             raise NonRetryableError(f"{problem}, and resume the task")
         return function(context)
 
-    return with_public_tools(agent, definition)
+    return with_local_options(agent, definition)
 
 
-def with_public_tools(
+def with_local_options(
     function: Callable[[Context], object], definition: Mapping[str, Any]
 ) -> Callable[[Context], object]:
     if definition.keys().isdisjoint(LOCAL_OPTIONS):
@@ -81,6 +86,8 @@ def with_public_tools(
     @functools.wraps(function)
     def agent(context: Context) -> object:
         context._public_tools = tools
+        context._read_only_tools = frozenset(definition.get("read_only_tools", ()))
+        context._read_only_nodes = frozenset(definition.get("read_only_nodes", ()))
         return function(context)
 
     return agent
@@ -102,6 +109,9 @@ def _check_existing(transport: Transport, definition: Mapping[str, Any]) -> None
         log.warning("the agent %s has %s, so this worker gets none of its steps; run %s", agent_id, has, remedy)
     elif problem := _mismatch(definition, existing, OPTIONS):
         raise ValueError(problem)
+    elif problem := _mismatch(definition, existing, ("record_days",)):
+        # The agent's code does not rely on it, and an operator may have shortened the retention.
+        log.warning("%s", problem)
 
 
 def _mismatch(definition: Mapping[str, Any], actual: Mapping[str, Any], options: tuple[str, ...]) -> str | None:

@@ -30,7 +30,7 @@ def labels() -> dict[str, str]:
         return {}
     attempt = attempt_of(branch)
     context = attempt.context
-    if not context or not attempt.lease.job.get("replay_model_calls") or branch.is_shared:
+    if not context or not attempt.lease.stores_model_calls or branch.is_shared:
         return {}
     # A suspension waits for the running calls, so no further one may start.
     attempt.check(only_replays=False)

@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler
 
 from .._checkpoints.attempt import Attempt
+from .._checkpoints.divergence import Diverged
 from .._checkpoints.model_calls import ModelCall
 from .._replay.current import Inside
 from .._transport.endpoints import CONNECTION_ERRORS, Endpoint, Refusal, log, within
@@ -42,9 +43,11 @@ _attempts: "weakref.WeakValueDictionary[str, Attempt]" = weakref.WeakValueDictio
 
 def base_url(attempt: Attempt) -> str:
     lease = attempt.lease
-    if not lease.transport.has_alternatives and not lease.job.get("replay_model_calls") and not lease.is_dry:
+    if not lease.transport.has_alternatives and not lease.stores_model_calls and not lease.is_dry:
         return f"{lease.transport.url}/v1"
-    return loopback_url()
+    url = loopback_url()
+    lease.volatile_texts.add(url)
+    return url
 
 
 def loopback_url() -> str:
@@ -74,8 +77,10 @@ def _start() -> "_Server":
 
 
 def _stop_if_refused(attempt: Attempt, status: int) -> None:
-    """A dry replay gets 409 for a call without a stored response."""
-    if status == 409 and attempt.dry_replay:
+    """A dry replay gets 409 for a call without a stored response, and a backtest for one that may have effects."""
+    if status == 409 and attempt.lease.is_backtest:
+        attempt.begin_suspension(Diverged("the cluster has refused a model call that has no record"))
+    elif status == 409 and attempt.dry_replay:
         with contextlib.suppress(Interrupted):
             attempt.dry_replay.stop_before_model_call()
 

@@ -106,7 +106,8 @@ class Runner:
             attempt.suspend(RELEASE)
         has_checkpoints = lease.job["has_checkpoints"] or lease.is_dry
         verb = "continues from its checkpoints" if has_checkpoints else "starts"
-        verb = "starts a dry replay" if lease.is_dry else verb
+        if lease.is_dry:
+            verb = "starts a backtest" if lease.is_backtest else "starts a dry replay"
         lease.transport.announce(f"{lease.job['agent']} {verb}:", lease.job["task_id"])
         if lease.job["deferred"]:
             lease.job = lease.post("job", {}, "the request for the job", timeout=DOWNLOAD_SECONDS)

@@ -11,9 +11,10 @@ import openai
 from .._worker.model_labels import labels
 from .._worker.proxy import loopback_url
 from ..context import current
+from ._backtests import GATEWAY_URL
 
 # Each request replaces both.
-BASE_URL: str = "http://amas.invalid/v1"
+BASE_URL: str = GATEWAY_URL
 API_KEY: str = "lease"
 
 

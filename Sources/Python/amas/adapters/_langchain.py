@@ -14,7 +14,9 @@ from langgraph.errors import ParentCommand
 from langgraph.types import Command
 
 from ..context import current
+from ._backtests import is_cluster, running_backtest, tool_call
 from ._langchain_outputs import OUTPUT, ResponseRecorder, StoredModel, count_again, muted, usage_in
+from ._langgraph_backtests import readdress, recorded_model_call, url_of
 from ._langgraph_notes import GraphNotes, filters_results
 from ._public import showing_tool
 from ._recordings import Recording
@@ -34,7 +36,7 @@ def generate(original: Original, model: object, messages: list[Any], /, *args: o
             notes.note_prompt(*notes.prompt_of_model(ensure_config(), messages))
         return original(model, messages, *args, **kwargs)
 
-    unit = _model_call(request, messages)
+    unit = _model_call(request, model, messages)
     if not (callbacks := kwargs.get("run_manager")):
         return unit.run()
     recorder = ResponseRecorder(callbacks)
@@ -54,7 +56,7 @@ async def generate_async(
             await notes.note_prompt_async(*notes.prompt_of_model(ensure_config(), messages))
         return await original(model, messages, *args, **kwargs)
 
-    unit = _model_call(request, messages)
+    unit = _model_call(request, model, messages)
     if not (callbacks := kwargs.get("run_manager")):
         return await unit.run_async()
     recorder = ResponseRecorder(callbacks)
@@ -81,7 +83,11 @@ def stream_events(original: Original, model: Any, /, *args: object, **kwargs: ob
 def _check_direct_stream(model: object) -> None:
     """It is durable inside the agent's own checkpoint or another model's `invoke`, or if the cluster stores it."""
     attempt = current()._attempt
-    if isinstance(model, StoredModel) or attempt.lease.job["replay_model_calls"]:
+    if isinstance(model, StoredModel):
+        return
+    if (backtest := running_backtest()) and not is_cluster(url_of(model)):
+        backtest.diverge(f"a stream of {type(model).__name__} bypasses the cluster, so the budget does not cover it")
+    if attempt.lease.job["replay_model_calls"]:
         return
     call = attempt.branch().level.call
     if not call or (isinstance(getattr(call.function, "__self__", None), Unit) and call.options.name != MODEL_CALL):
@@ -91,9 +97,9 @@ def _check_direct_stream(model: object) -> None:
         )
 
 
-def _model_call(request: Callable[[], object], messages: list[Any]) -> Unit:
+def _model_call(request: Callable[[], object], model: object, messages: list[Any]) -> Unit:
     contents = [message.content for message in messages]
-    unit = Unit(MODEL_CALL, request, digest(contents))
+    unit = Unit(MODEL_CALL, request, digest(contents), recorded_as=recorded_model_call(model, contents))
     unit.repeats_callbacks = True
     return unit
 
@@ -112,7 +118,7 @@ def run_tool(original: Original, tool: Any, tool_input: object, *args: object, *
         return outcome
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
-    return _tool_result(unit, unit.run())
+    return _tool_result(unit, unit.run(), kwargs.get("tool_call_id"))
 
 
 async def run_tool_async(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
@@ -125,7 +131,7 @@ async def run_tool_async(original: Original, tool: Any, tool_input: object, *arg
         return outcome
 
     unit = _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute)
-    return _tool_result(unit, await unit.run_async())
+    return _tool_result(unit, await unit.run_async(), kwargs.get("tool_call_id"))
 
 
 @contextlib.contextmanager
@@ -149,6 +155,14 @@ def _declared_arguments(tool: Any, arguments: object) -> object:
     return {name: value for name, value in arguments.items() if name in declared}
 
 
+def _recorded_arguments(tool: Any, arguments: object) -> object:
+    """Leaves out the injected ones, but keeps those that a schema admits without naming them."""
+    if not current()._lease.is_recorded or not isinstance(arguments, dict):
+        return arguments
+    injected = {*getattr(tool.args_schema, "model_fields", ()), *tool._injected_args_keys} - tool.args.keys()
+    return {name: value for name, value in arguments.items() if name not in injected}
+
+
 def _finish(tool: Any, call_id: object, arguments: object, outcome: dict[str, Any]) -> dict[str, object]:
     """Leaves out what is not for the model: artifacts and updates of the state."""
     if not current()._turn:
@@ -164,14 +178,19 @@ def _finish(tool: Any, call_id: object, arguments: object, outcome: dict[str, An
 
 
 def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:
+    recorded_as = tool_call(tool.name, _recorded_arguments(tool, arguments) if call_id else arguments)
     if call_id:
-        return Unit(f"{label(tool.name)} {digest(tool.name, call_id)}", execute, tool=tool.name)
-    return Unit(label(tool.name), execute, arguments, tool=tool.name)
+        return Unit(
+            f"{label(tool.name)} {digest(tool.name, call_id)}", execute, tool=tool.name, recorded_as=recorded_as
+        )
+    return Unit(label(tool.name), execute, arguments, tool=tool.name, recorded_as=recorded_as)
 
 
-def _tool_result(unit: Unit, outcome: dict[str, Any]) -> Any:
+def _tool_result(unit: Unit, outcome: dict[str, Any], call_id: object) -> Any:
     if not unit.has_run:
         count_again(outcome)
+        if call_id and running_backtest():
+            readdress(outcome.get("result", outcome.get("command")), call_id)
     if "command" in outcome:
         raise_command(outcome, get_config()[CONF]["checkpoint_ns"])
     return outcome["result"]

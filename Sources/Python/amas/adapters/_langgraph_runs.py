@@ -39,7 +39,7 @@ class GraphRun(Run):
         self._unchecked: list[tuple[Any, Entry]] = []
         self._check_lock: threading.Lock = threading.Lock()
         # Only a node's function uses the cache, so that a replay has the same checkpoints whatever is cached by then.
-        self.cache: Any = loop.cache
+        self.cache: Any = None if self.context._backtest else loop.cache
         loop.cache = None
         self.breakpoints: dict[str, Any] = {"before": loop.interrupt_before, "after": loop.interrupt_after}
         # The insides of the running nodes, by their paths. A `@task` belongs to the node that calls it.
@@ -81,7 +81,7 @@ class GraphRun(Run):
     def begin_step(self, loop: Any) -> None:
         """In a step that has partly finished, the stored nodes must be checked before the others go on."""
         parts = [(task, self.stored_part(f"{self.name} {title_of(task)}")) for task in loop.tasks.values()]
-        if not all(entry for _, entry in parts):
+        if not all(entry for _, entry in parts) and not self.context._backtest:
             # The replay of a node takes the value out of its entry.
             self._unchecked = [
                 (task, dataclasses.replace(entry, content=dict(entry.content)))

@@ -12,12 +12,15 @@ from agents.memory.session import SessionABC, _session_accepts_wrapper
 
 from .._values.conversion import subclasses
 from ..context import Context, current
+from ._backtests import INTERNAL, running_backtest
 from ._runs import Run, Unit, digest, is_dry_replay, refuse, wrap
 
 # An attribute of the wrapped methods, which subclasses inherit.
 WATCHED: str = "_amas_is_watched"
 # For each attempt: the sessions from which it has removed items outside of checkpoints, as every replay does.
 _shortened: "weakref.WeakKeyDictionary[Context, set[str]]" = weakref.WeakKeyDictionary()
+# For each backtest: the sessions whose recorded items lack what it would have added.
+_outdated: "weakref.WeakKeyDictionary[Context, set[str]]" = weakref.WeakKeyDictionary()
 
 
 def watch_sessions() -> None:
@@ -47,13 +50,17 @@ class DurableSession:
 
     async def get_items(self, limit: int | None = None) -> Any:
         await self._begun
-        return await self._run.step("session read", lambda: self._session.get_items(limit))
+        if (backtest := running_backtest()) and self.session_id in _outdated.get(current(), ()):
+            backtest.hidden.append(f"{self._run.name} session read")
+        return await self._run.step("session read", lambda: self._session.get_items(limit), INTERNAL)
 
     async def add_items(self, items: list[Any]) -> None:
         await self._begun
-        before = await self._run.step("session state", self._state)
+        if (backtest := running_backtest()) and backtest.differences.calls:
+            _outdated.setdefault(current(), set()).add(self.session_id)
+        before = await self._run.step("session state", self._state, INTERNAL)
         async with self._run.part_async("session write") as name:
-            unit = Unit(name, lambda: self._add_once(items, before))
+            unit = Unit(name, lambda: self._add_once(items, before), recorded_as=INTERNAL)
             await unit.run_async()
         if not unit.has_run and self._may_have_lost_items() and await self._state() == before:
             await self._restore(name, items)
@@ -69,6 +76,8 @@ class DurableSession:
 
     async def _add_once(self, items: list[Any], before: str) -> None:
         """A worker may have died between this write and its checkpoint."""
+        if self._run.context._lease.is_dry:
+            return
         if await self._state() == before or await self._session.get_items(len(items)) != items:
             await self._session.add_items(items)
 

@@ -13,13 +13,13 @@ from .._checkpoints.divergence import ADVICE, Diverged
 from .._digests.fingerprint import Opaque
 from .._replay.current import Inside, current_branch, is_on_event_loop
 from .._replay.entry import Entry
-from .._replay.marks import RUN_TRACK
-from .._replay.tree import Branch, is_compensating
+from .._replay.tree import RUN_TRACK, Branch, is_compensating
 from .._values.encoding import clean
-from ..checkpoint import Checkpoint, FrameworkCheckpoint, RetryPolicy
+from ..checkpoint import AS_CALLED, FrameworkCheckpoint, RecordedAs, RetryPolicy
 from ..context import Context, current
 from ..errors import NonRetryableError, Rejected
 from . import _objects
+from ._backtests import INTERNAL, running_backtest
 from ._cancellations import Cancellation
 from ._inputs import as_stored
 
@@ -47,6 +47,8 @@ def is_dry_replay() -> bool:
 
 async def before_unrecorded_tool(name: str) -> None:
     """Ends a dry replay, which must not run a tool that every replay runs."""
+    if (backtest := running_backtest()) and name not in current()._read_only_tools:
+        backtest.diverge(f"the tool {name!r} is neither durable nor read-only")
     branch = current_branch()
     if branch and (attempt := attempt_of(branch)).dry_replay:
         attempt.dry_replay.remark(f"It ended at the tool {name!r}, which is not durable.")
@@ -91,11 +93,14 @@ class Unit(Opaque):
         *identity: object,
         retry: RetryPolicy | None = None,
         tool: str | None = None,
+        recorded_as: RecordedAs = AS_CALLED,
     ) -> None:
         self.has_run: bool = False
         # True if a replay calls the user's callbacks with the stored output.
         self.repeats_callbacks: bool = False
-        self._options: Checkpoint = FrameworkCheckpoint(name, retry, may_change=not identity, tool=tool)
+        self._options: FrameworkCheckpoint = FrameworkCheckpoint(
+            name, retry, may_change=not identity, tool=tool, recorded_as=recorded_as
+        )
         self._function: Callable[[], Any] = function
         self._identity: tuple[object, ...] = identity
         self._value: object = None
@@ -121,7 +126,8 @@ class Unit(Opaque):
             refuse(f"the value of checkpoint {self._options.name!r} cannot be stored: {error}")
 
     def _result(self, stored: object) -> Any:
-        return self._value if self.has_run else restore(self._options.name, stored)
+        may_be_record = self._options.recorded_as.keeps_equal_record and running_backtest()
+        return self._value if self.has_run and not may_be_record else restore(self._options.name, stored)
 
 
 def restore(name: str, stored: object) -> Any:
@@ -164,11 +170,13 @@ class Run:
 
     def begin(self, name: str, *inputs: object) -> None:
         inputs = as_stored(_own_name, inputs)
-        self._set_name(self.context.step(FrameworkCheckpoint(label(name)), _own_name, *inputs))
+        options = FrameworkCheckpoint(label(name), recorded_as=INTERNAL)
+        self._set_name(self.context.step(options, _own_name, *inputs))
 
     async def begin_async(self, name: str, *inputs: object) -> None:
         inputs = as_stored(_own_name_async, inputs)
-        self._set_name(await self.context.astep(FrameworkCheckpoint(label(name)), _own_name_async, *inputs))
+        options = FrameworkCheckpoint(label(name), recorded_as=INTERNAL)
+        self._set_name(await self.context.astep(options, _own_name_async, *inputs))
 
     def _set_name(self, name: str) -> None:
         self.name = name
@@ -235,9 +243,11 @@ class Run:
         finally:
             branch.is_finished = True
 
-    async def step(self, title: str, function: Callable[[], Awaitable[object]]) -> Any:
+    async def step(
+        self, title: str, function: Callable[[], Awaitable[object]], recorded_as: RecordedAs = AS_CALLED
+    ) -> Any:
         async with self.part_async(title) as name:
-            return await Unit(name, function).run_async()
+            return await Unit(name, function, recorded_as=recorded_as).run_async()
 
     async def rejection_of_tool(self, title: str, tool: str, details: Mapping[str, object]) -> str | None:
         """Requests an approval. Returns the text for the model if it is rejected."""
@@ -247,7 +257,8 @@ class Run:
                 request = name, f"Call {tool}", {"tool": tool, **details}
                 if self.context._turn:
                     # The wait has a name of its own, so this records that the run has reached the part.
-                    await Unit(name, _own_name_async).run_async()
+                    recorded_as = INTERNAL._replace(kind=f"request {tool}", arguments=(details,))
+                    await Unit(name, _own_name_async, recorded_as=recorded_as).run_async()
                     await self.context.aapproval(*request, public=is_public)
                 else:
                     # Stored tasks, and clients that decide without an ID, rely on one request at a time.

@@ -7,6 +7,7 @@ from typing import Any
 
 from ..context import Context
 from . import _objects
+from ._backtests import tool_call
 from ._recordings import Recording, items_before_failure_async
 from ._runs import Run, Unit, refuse
 
@@ -16,6 +17,7 @@ AddUsage = Callable[[Any, Any], object]
 async def tool_step(
     run: Run,
     tool: str,
+    arguments: object,
     title: str,
     function: Callable[[], Awaitable[dict[str, object]]],
     state: Any,
@@ -45,7 +47,7 @@ async def tool_step(
     async with run.part_async(title) as name:
         for increase in await items_before_failure_async(name):
             add(usage, increase)
-        unit = Unit(name, call, tool=tool)
+        unit = Unit(name, call, tool=tool, recorded_as=tool_call(tool, arguments))
         outcome = await unit.run_async()
     if not unit.has_run and "changed" in outcome:
         _apply(state, outcome["changed"], outcome["removed"])

@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from .._replay.identity import Identity
-from ..checkpoint import RetryPolicy
+from ..checkpoint import RecordedAs, RetryPolicy
 from ..context import current
 from ._versions import importing, requiring
 
@@ -60,6 +60,7 @@ with importing(PACKAGE):
         stream_events,
     )
     from ._langchain_outputs import OUTPUT, RESPONSES_KEY, count_again, has_output, stream_again, usage_in
+    from ._langgraph_backtests import recorded_node
     from ._langgraph_interrupts import answering
     from ._langgraph_memory import ConversationBacked
     from ._langgraph_notes import RUN_KEY, note_results_of_node
@@ -153,6 +154,7 @@ class _Node:
         ]
         self.task: Any = dataclasses.replace(task, retry_policy=others, config=patch_configurable(task.config, changes))
         self.run: GraphRun = task.config[CONF][RUN_KEY]
+        self.recorded_as: RecordedAs = recorded_node(task)
         self.owner: Run = self.run.open_nodes.get(task.path[1], self.run)
         self.cache: Any = self.run.cache if task.cache_key else None
         # An earlier release stored no checkpoint for a cache hit, so in its runs a cached node may only seem new.
@@ -300,7 +302,7 @@ def _run_node(original: Original, task: Any, retry_policy: Any, *args: object, *
         return outcome
 
     with node.place() as name:
-        unit = Unit(name, execute, retry=node.retry)
+        unit = Unit(name, execute, retry=node.retry, recorded_as=node.recorded_as)
         node.run.check_before_node(name)
         if items := items_before_failure(name):
             node.echo_unfinished(items)
@@ -324,7 +326,7 @@ async def _run_node_async(original: Original, task: Any, retry_policy: Any, *arg
         return outcome
 
     with node.place() as name:
-        unit = Unit(name, execute, retry=node.retry)
+        unit = Unit(name, execute, retry=node.retry, recorded_as=node.recorded_as)
         await node.owner.stop_if_cancelled(name)
         await node.run.check_before_node_async(name)
         if items := await items_before_failure_async(name):

@@ -17,6 +17,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextvars import ContextVar
 from typing import Any
 
+from ..checkpoint import RecordedAs
 from ..context import current
 from ..errors import NonRetryableError, RetryLater
 from ._versions import importing, requiring
@@ -29,6 +30,8 @@ with importing(PACKAGE):
     from agents.run_internal import guardrails, run_loop, tool_execution
 
     from . import _gateway, _objects
+    from ._backtests import model_turn, parsed, response
+    from ._memory import text_in
     from ._openai_memory import ConversationSession, RunSession
     from ._openai_sessions import DurableSession, watch_sessions
     from ._public import showing_tool
@@ -81,15 +84,16 @@ def _wrap_sdk() -> None:
 
 
 class _AgentRun(Run):
-    def __init__(self, name: str, *inputs: object) -> None:
+    def __init__(self, name: str, given: object, context: object) -> None:
         super().__init__()
+        self.input: object = given
         self.turn: int = 0
         self.memory: RunSession | None = None
         # By the `id` of a tool's output: the output, and the text that the model got for it in an earlier attempt.
         self.texts: dict[int, tuple[object, str]] = {}
         self._cancel_later: Callable[[], None] | None = None
         # `run_streamed` is not async, so the run's first checkpoint is awaited later.
-        self.begun: asyncio.Task[None] = asyncio.create_task(self.begin_async(name, *inputs))
+        self.begun: asyncio.Task[None] = asyncio.create_task(self.begin_async(name, given, context))
 
     def _set_name(self, name: str) -> None:
         super()._set_name(name)
@@ -210,13 +214,14 @@ def _record_usage(original: Original, usage: Any, other: Any) -> None:
 def _get_model(original: Original, *args: object) -> Any:
     model = original(*args)
     run = _running.get()
+    recorded_as = model_turn(lambda: [getattr(getattr(model, "_client", None), "base_url", None)], run.input, _response)
 
     async def get_response(*args: object, **kwargs: object) -> Any:
         request = run.noting(_input_of(*args, **kwargs), lambda: model.get_response(*args, **kwargs))
-        return await run.step(run.next_turn(), request)
+        return await run.step(run.next_turn(), request, recorded_as)
 
     def stream_response(*args: object, **kwargs: object) -> AsyncIterator[Any]:
-        return _stream(run, _input_of(*args, **kwargs), lambda: model.stream_response(*args, **kwargs))
+        return _stream(run, _input_of(*args, **kwargs), lambda: model.stream_response(*args, **kwargs), recorded_as)
 
     durable = copy.copy(model)
     durable.get_response = get_response
@@ -227,12 +232,19 @@ def _get_model(original: Original, *args: object) -> Any:
     return durable
 
 
+def _response(stored: Any) -> str:
+    """`stored` is a response, or the events of a streamed one."""
+    items = (stored[-1]["response"] if isinstance(stored, list) else stored)["output"]
+    texts = (text_in(item["content"]) for item in items if item["type"] == "message")
+    return response(texts, ((item["name"], item["arguments"]) for item in items if item["type"] == "function_call"))
+
+
 def _input_of(system_instructions: object, input: object, *_: object, **__: object) -> list[Any]:
     return input if isinstance(input, list) else [{"role": "user", "content": input}]
 
 
 async def _stream(
-    run: _AgentRun, items: list[Any], open_stream: Callable[[], AsyncIterator[Any]]
+    run: _AgentRun, items: list[Any], open_stream: Callable[[], AsyncIterator[Any]], recorded_as: RecordedAs
 ) -> AsyncIterator[Any]:
     """Yields the events as they arrive, but the last one only when the turn is stored. A replay yields the same."""
     live: asyncio.Queue[Any] = asyncio.Queue()
@@ -254,7 +266,7 @@ async def _stream(
             # The agent may have cancelled the turn because of these events.
             for event in itertools.takewhile(_is_partial, _events(await items_before_failure_async(name))):
                 live.put_nowait(event)
-            return await Unit(name, run.noting(items, read)).run_async()
+            return await Unit(name, run.noting(items, read), recorded_as=recorded_as).run_async()
 
     turn = asyncio.create_task(take_turn(run.next_turn()))
     turn.add_done_callback(lambda _: live.put_nowait(None))
@@ -325,7 +337,9 @@ async def _invoke_tool(
 
     run = _running.get()
     title = run.tool_title(function_tool.name, context.tool_call_id, arguments)
-    outcome = await tool_step(run, function_tool.name, title, invoke, context.context, context.usage, agents.Usage.add)
+    outcome = await tool_step(
+        run, function_tool.name, parsed(arguments), title, invoke, context.context, context.usage, agents.Usage.add
+    )
     result = outcome["result"]
     if "text" in outcome:
         run.texts[id(result.output)] = result.output, outcome["text"]
@@ -378,7 +392,9 @@ def _durable_handoff(run: _AgentRun, handoff: Any) -> Any:
             return {"result": None}
 
         title = run.tool_title(handoff.tool_name, "", arguments)
-        await tool_step(run, handoff.tool_name, title, notify, context.context, context.usage, agents.Usage.add)
+        await tool_step(
+            run, handoff.tool_name, parsed(arguments), title, notify, context.context, context.usage, agents.Usage.add
+        )
         return target
 
     durable = copy.copy(handoff)

@@ -4,11 +4,12 @@
 
 import functools
 import uuid
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterable, Awaitable, Callable
 from contextvars import ContextVar
 from decimal import Decimal
 from typing import Any
 
+from ..checkpoint import AS_CALLED, RecordedAs
 from ..context import current
 from ..errors import Interrupted, NonRetryableError
 from ._versions import importing, requiring
@@ -33,9 +34,14 @@ with importing(PACKAGE):
         DurableOperationId,
         EventStreamHandlerId,
         JournalCallableOperationBackend,
+        ModelCompactMessagesId,
+        ModelCountTokensId,
         ModelRequestId,
         RoleBasedOperationConfig,
         ToolsetCallToolId,
+        ToolsetGetInstructionsId,
+        ToolsetGetToolsId,
+        ToolsetValidateToolArgumentsId,
         conversation_id_from_run_id,
     )
     from pydantic_ai.exceptions import UnexpectedModelBehavior, UsageLimitExceeded
@@ -44,6 +50,7 @@ with importing(PACKAGE):
     from pydantic_ai.toolsets import AbstractToolset
     from pydantic_ai.usage import RunUsage
 
+    from ._backtests import INTERNAL, model_turn, response, running_backtest
     from ._memory import check_limit
     from ._public import showing_tool
     from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering
@@ -191,16 +198,50 @@ class _Backend(JournalCallableOperationBackend[Any]):
             return await Unit(name, body).run_async()
         if isinstance(operation_id, EventStreamHandlerId):
             (event,) = cache_key
-            return await run.step(f"event {digest(type(event).__name__, getattr(event, 'tool_call_id', None))}", body)
+            title = f"event {digest(type(event).__name__, getattr(event, 'tool_call_id', None))}"
+            return await run.step(title, body, INTERNAL._replace(kind=f"event {type(event).__name__}"))
         ctx = next((part for part in cache_key if isinstance(part, RunContext)), None)
         if ctx is None:
             return await run.step(title, body)
         if isinstance(operation_id, ToolsetCallToolId):
-            return await _call_tool(run, cache_key[0], body, ctx)
+            return await _call_tool(run, cache_key[0], cache_key[1], body, ctx)
         if isinstance(operation_id, ModelRequestId):
             title = "turn"
             body = functools.partial(_request, run, body, ctx)
-        return await run.step(f"{title} {digest(ctx.tool_call_id) if ctx.tool_call_id else ctx.run_step}", body)
+        title = f"{title} {digest(ctx.tool_call_id) if ctx.tool_call_id else ctx.run_step}"
+        return await run.step(title, body, await self._recorded_as(operation_id, cache_key, ctx))
+
+    async def _recorded_as(self, operation: object, cache_key: tuple[Any, ...], ctx: RunContext[Any]) -> RecordedAs:
+        if isinstance(operation, ModelRequestId | ModelCompactMessagesId | ModelCountTokensId):
+            # A capability can choose another model than the run's for one request.
+            model = await self._durability._resolve_model_for_request(cache_key[0], ctx) if running_backtest() else None
+            return model_turn(lambda: _urls_of(model), ctx.prompt, _response)
+        if isinstance(operation, ToolsetValidateToolArgumentsId):
+            return INTERNAL._replace(kind=f"validation {cache_key[0]}", arguments=(cache_key[1],))
+        return INTERNAL if isinstance(operation, ToolsetGetToolsId | ToolsetGetInstructionsId) else AS_CALLED
+
+
+def _urls_of(model: Any) -> list[object]:
+    """A fallback model may call any of its members."""
+    members = getattr(model, "models", None)
+    return [url for member in members for url in _urls_of(member)] if members else [model.base_url]
+
+
+def _response(stored: Any) -> str:
+    parts = stored.get("response", stored)["parts"]
+    texts = (part["content"] for part in parts if part["part_kind"] == "text")
+    return response(texts, ((part["tool_name"], part["args"]) for part in parts if part["part_kind"] == "tool-call"))
+
+
+def _stream_handler(original: Callable[..., Any], durability: Durability) -> Any:
+    """A backtest replaces the handler, which may have effects. Without one, the request would not be streamed."""
+    handler = original(durability)
+    return _discard_events if handler and running_backtest() else handler
+
+
+async def _discard_events(_: object, events: AsyncIterable[object]) -> None:
+    async for _ in events:
+        pass
 
 
 async def _request(run: Run, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
@@ -208,7 +249,9 @@ async def _request(run: Run, body: Callable[[], Awaitable[object]], ctx: RunCont
     return await body()
 
 
-async def _call_tool(run: Run, tool: str, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]) -> object:
+async def _call_tool(
+    run: Run, tool: str, arguments: object, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]
+) -> object:
     async def call() -> dict[str, object]:
         with showing_tool(tool, arguments_of_call(ctx)) as described:
             result = await body()
@@ -216,7 +259,7 @@ async def _call_tool(run: Run, tool: str, body: Callable[[], Awaitable[object]],
         return {"result": result}
 
     title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
-    return (await tool_step(run, tool, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
+    return (await tool_step(run, tool, arguments, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
 
 
 def _run_of(durability: Durability) -> Run | None:
@@ -245,6 +288,7 @@ def _refuse_custom_toolset(toolset: AbstractToolset[Any]) -> None:
 def _wrap_framework() -> None:
     with requiring(PACKAGE):
         wrap(Agent, "iter", _iterate, "user_prompt", "message_history")
+        wrap(Durability, "_effective_event_stream_handler", _stream_handler)
         wrap(ToolManager, "_raw_execute", _execute_tool, "validated")
         wrap(RunUsage, "__setattr__", _record_counter)
         wrap(RunUsage, "incr", _record_details, "incr_usage")

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
-from .._worker.definitions import with_public_tools
+from .._worker.definitions import with_local_options
 from ..client import IfBusy, Task, TaskFailed, check_conversation_key
 from ..context import Context
 from ..errors import APIError
@@ -99,7 +99,7 @@ class Environment:
     def add(self, function: Callable[[Context], object], agent_id: str | None = None, /, **definition: object) -> None:
         """Registers or replaces an agent, also a built-in one that children use. `definition` as in `Worker.agent`."""
         agent_id = agent_id or function.__name__
-        self._worker._agents[agent_id] = with_public_tools(function, definition)
+        self._worker._agents[agent_id] = with_local_options(function, definition)
         self._cluster.definitions[agent_id] = definition
 
     @property

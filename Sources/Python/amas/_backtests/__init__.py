@@ -1,0 +1,1 @@
+"""Runs an agent against the record of a finished task, without any effect."""
