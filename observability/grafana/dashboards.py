@@ -144,6 +144,8 @@ DASHBOARDS = {
               of_connected_nodes("max", "amas_queue_version_workers", "queue, version")),
         graph("Diverged replays", "Replays that left their stored path, and failed or continued.", "ops",
               rate("amas_replay_divergences_total", "queue, outcome")),
+        graph("Agents that got worse", "Agents whose failures, cost or scores are clearly worse than before.", "none",
+              of_connected_nodes("sum", "amas_agent_regression", "metric")),
         graph("Task moves", "Requests to move a task to another version.", "ops", rate("amas_task_moves_total", "outcome")),
         graph("Worker outcomes", "How workers ended their leases.", "ops", rate("amas_worker_reports_total", "queue, outcome")),
         graph("Checkpoints and expired leases", "A lease expires when its worker has died or cannot reach the cluster.", "ops",

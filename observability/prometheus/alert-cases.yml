@@ -111,6 +111,9 @@ AmasQueueBacklog:
   amas_raft_has_leader{instance="node3"}: "0+0"
 AmasReplayDiverged:
   amas_replay_divergences_total{queue="billing", outcome="failed"}: ["0+0", "_ _ 1+0"]
+AmasAgentGotWorse:
+  amas_agent_regression{agent="support", metric="failures"}: ["1 1 1 1 1 0+0", "1+0"]
+  amas_agent_regression{agent="support", metric="score"}: "1+0"
 AmasPredictionModelsUnhealthy:
   amas_model_health{health="healthy"}: ["1 0 0 0 1+0", "0+0"]
   amas_model_health{health="worse_than_base_rate"}: ["0 1 1 1 0+0", "1+0"]

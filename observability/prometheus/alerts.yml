@@ -307,6 +307,15 @@ groups:
           summary: "Replays in the queue {{ $labels.queue }} have left their stored path, and {{ $labels.outcome }}."
           runbook: observability/runbooks.md#amasreplaydiverged
           dashboard: /d/amas-tasks
+      - alert: AmasAgentGotWorse
+        # The leader has already ruled out noise and small samples. The range bridges a change of leader.
+        expr: max by (job, agent, metric) (max_over_time(amas_agent_regression{metric=~"failures|cost"}[2m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The agent {{ $labels.agent }} shows a clear rise in {{ $labels.metric }}."
+          runbook: observability/runbooks.md#amasagentgotworse
+          dashboard: /d/amas-tasks
       - alert: AmasPredictionModelsUnhealthy
         expr: max by (job, health) (amas_model_health{health=~"damaged|worse_than_base_rate"}) > 0
         for: 10m

@@ -35,6 +35,8 @@ public struct StorageLimits: Sendable, Equatable {
     public var readDeadline = Duration.seconds(5)
     /// How long it may take to add up what months have brought.
     public var figuresDeadline = Duration.seconds(20)
+    /// The rows of sums that one query of trends reads. Beyond them, it leaves out the oldest.
+    public var trendCells = 200_000
     /// Tasks of one page of a list, as the HTTP contract has it.
     public var pageTasks = 1_000
     /// Records of the audit chain in one answer, of which each may have 14 KB.

@@ -32,6 +32,8 @@ extension StorageSchema {
                 ('conversation_archive', 'SELECT INSERT UPDATE'), ('conversations', 'SELECT INSERT UPDATE'),
                 ('conversation_rows', 'SELECT INSERT UPDATE DELETE'), ('conversation_erasures', 'SELECT INSERT DELETE'),
                 ('task_erasures', 'SELECT INSERT UPDATE DELETE'),
+                ('task_scores', 'SELECT INSERT UPDATE DELETE'), ('trend_changes', 'SELECT INSERT DELETE'),
+                ('trend_samples', 'SELECT INSERT DELETE'), ('trend_rollups', 'SELECT INSERT UPDATE DELETE'),
                 ('write_receipts', 'SELECT INSERT UPDATE'), ('write_losses', 'SELECT INSERT DELETE'),
                 ('usage_series', 'SELECT INSERT UPDATE DELETE'), ('usage_calls', 'SELECT INSERT DELETE'),
                 ('usage_rollups', 'SELECT INSERT UPDATE DELETE'), ('schema_migrations', 'SELECT')

@@ -8,6 +8,7 @@ public struct StoredHistory: Sendable {
     public let notifications: NotificationQueries
     public let learning: LearningStore
     public let journal: JournalStore
+    public let trends: TrendQueries
     public let usage: UsageStore
 
     public init(pool: PostgresPool, limits: StorageLimits = StorageLimits(), writer: DirectWriter? = nil) {
@@ -17,6 +18,7 @@ public struct StoredHistory: Sendable {
         notifications = NotificationQueries(pool: pool, limits: limits, writer: writer)
         learning = LearningStore(pool: pool)
         journal = JournalStore(pool: pool, writer: writer)
+        trends = TrendQueries(pool: pool, limits: limits)
         usage = UsageStore(pool: pool, writer: writer)
     }
 }

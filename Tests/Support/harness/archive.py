@@ -91,8 +91,9 @@ def connections(cluster: Cluster) -> Iterator[list[Connection]]:
 
 def settle(cluster: Cluster) -> None:
     """Waits for the background work on rows that were stored by SQL, which would slow a measurement."""
-    while cluster.psql("-c", "SELECT 1 FROM rollup_changes LIMIT 1"):
-        time.sleep(2)
+    for table in cluster.psql("-c", "VALUES (to_regclass('rollup_changes')), (to_regclass('trend_changes'))").split():
+        while cluster.psql("-c", f"SELECT 1 FROM {table} LIMIT 1"):
+            time.sleep(2)
     cluster.psql("-c", "VACUUM ANALYZE", "-c", "CHECKPOINT")
 
 

@@ -59,6 +59,26 @@ struct ExampleTests {
         #expect(cluster.state.task(key("t")) == nil && cluster.state.feedback(on: key("t")) == nil)
     }
 
+    @Test("a named score teaches no agent, and leaves the state with its example")
+    func namedScores() throws {
+        var cluster = try cluster(keeping: 2, version: ClusterState.trendsSince)
+        for name in ["a", "b", "c"] {
+            var command = FeedbackGiven()
+            command.taskID = "t"
+            command.agents = ["code_analysis"]
+            command.feedback.name = name
+            try cluster.request(.feedbackGiven(command))
+        }
+        try cluster.restart()
+        #expect(cluster.state.namedScores(on: key("t")).map(\.name) == ["b", "c"])
+        #expect(cluster.state.examples(after: 0).map(\.record.agent) == ["", ""])
+        #expect(cluster.state.feedback(on: key("t")) == nil)
+        try cluster.request(feedback(on: "t", 5))
+        #expect(cluster.state.namedScores(on: key("t")).map(\.name) == ["c"])
+        for id in ["u", "v"] { try cluster.request(feedback(on: id, 5)) }
+        #expect(cluster.state.namedScores(on: key("t")).isEmpty && cluster.state.feedback(on: key("t")) == nil)
+    }
+
     @Test("a new prompt and a removal are recorded; a new name is not")
     func agentChanges() throws {
         var cluster = try cluster()

@@ -7,17 +7,20 @@ import TextEncoding
 struct AgentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agents", abstract: "List built-in agents and manage custom agents.",
-        subcommands: [List.self, Show.self, Create.self, Change.self, Delete.self])
+        subcommands: [List.self, Show.self, Trends.self, Create.self, Change.self, Delete.self],
+        defaultSubcommand: List.self)
     static let path = "/api/v1/agents"
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the agents and the task types that they handle.")
+            abstract: "List the agents with their task types, and report those that got worse.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
-            let body = try await options.client().list(AgentsCommand.path, "agents")
-            guard options.output == .table else { return TaskPrinting.printJSON(body) }
+            let client = try options.client()
+            var body = try await client.list(AgentsCommand.path, "agents").objectValue ?? [:]
+            body["regressions"] = await Self.regressions(client)
+            guard options.output == .table else { return TaskPrinting.printJSON(JSONValue(members: body)) }
             let agents = body["agents"]?.arrayValue ?? []
             let rows = (agents.filter { $0["built_in"] != true } + agents.filter { $0["built_in"] == true }).map { agent in
                 [
@@ -26,6 +29,13 @@ struct AgentsCommand: ParsableCommand {
                 ]
             }
             Terminal.output(Terminal.table([["AGENT", "BY", "TASK TYPES", "DESCRIPTION"]] + rows))
+            let worse = TrendPrinting.lines(body["regressions"]?.arrayValue ?? [])
+            if !worse.isEmpty { Terminal.output("\n" + worse.joined(separator: "\n")) }
+        }
+
+        /// Null if they cannot be read. The list itself needs neither PostgreSQL nor the permission for analytics.
+        private static func regressions(_ client: ClusterClient) async -> JSONValue {
+            (try? await client.request(.get, AgentsCommand.regressionsPath))?.body["regressions"] ?? .null
         }
     }
 
@@ -45,7 +55,7 @@ struct AgentsCommand: ParsableCommand {
             let fields = [
                 "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue",
                 "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation",
-                "idle_seconds", "prompt",
+                "idle_seconds", "record_days", "prompt",
             ].map { JSONObject.Member(name: $0, value: agent[$0] ?? .null) }
             Terminal.output(Outline.text(.object(JSONObject(fields))))
             for name in ["tools", "parameters"] where !rows(name).isEmpty {
@@ -72,6 +82,8 @@ struct AgentsCommand: ParsableCommand {
         var conversation: Bool?
         @Option(help: .duration("Delete a conversation this long after its last turn; 0 for never."))
         var idleSeconds: TimeSpan?
+        @Option(help: "Days for which completed tasks can be backtested, up to 365; 0 records nothing. Needs a queue.")
+        var recordDays: Int64?
         @OptionGroup var team: TeamOption
         @Flag(inversion: .prefixedNo, help: "Let all teams give it tasks. Needs the role admin.") var shared: Bool?
 
@@ -88,6 +100,7 @@ struct AgentsCommand: ParsableCommand {
             body["replay_model_calls"] = replayModelCalls.map(JSONValue.bool)
             body["conversation"] = conversation.map(JSONValue.bool)
             body["idle_seconds"] = idleSeconds.map { .integer(Int64($0.wholeSeconds)) }
+            body["record_days"] = recordDays.map(JSONValue.integer)
             body["shared"] = shared.map(JSONValue.bool)
             body["model"] = model.map(JSONValue.string)
             team.add(to: &body)

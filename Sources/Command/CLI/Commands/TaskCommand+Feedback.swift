@@ -5,9 +5,11 @@ import JSON
 extension TaskCommand {
     struct Feedback: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Score a finished task's result, so that better agents are selected. A later score replaces it.")
+            abstract: "Score a finished task's result. A later score of the same name replaces it.")
         @Argument(help: "Task ID.") var id: String
         @Option(help: "From 0 (useless) to 1 (fully right).") var score: Double
+        @Option(help: "What is scored, such as accuracy (default: overall, which also teaches agent selection).")
+        var name: String?
         @Option(help: "Comment, visible to other users.") var comment: String?
         @OptionGroup var options: ClientOptions
 
@@ -16,9 +18,10 @@ extension TaskCommand {
         }
 
         func run() async throws {
-            let body: JSONValue = ["score": .number(score), "comment": .string(comment ?? "")]
+            var body: [String: JSONValue] = ["score": .number(score), "comment": .string(comment ?? "")]
+            body["name"] = name.map(JSONValue.string)
             let reply = try await options.client().request(
-                .post, "/api/v1/tasks/\(id.percentEncoded)/feedback", body: body)
+                .post, "/api/v1/tasks/\(id.percentEncoded)/feedback", body: JSONValue(members: body))
             guard options.output == .table else { return TaskPrinting.printJSON(reply.body) }
             Terminal.output("scored \(id) with \(TaskPrinting.plain(reply.body["score"]))")
         }

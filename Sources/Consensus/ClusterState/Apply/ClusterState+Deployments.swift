@@ -15,6 +15,7 @@ extension ClusterState {
         else { return .rejected(.stale) }
         let new = old.deploying(command.version, percent: command.percent)
         changeQueue(key) { $0.deployment = new }
+        recordDeployment(new, replacing: old, on: command.queue)
         // Only the share is stored in the jobs. Their versions follow from the deployment at each claim.
         let hasNewSteps = indexes.jobs.classesWithFolded(in: key).contains { $0.jobClass.kind != .bound }
         if hasNewSteps, new.canaryPercent > 0, new.canaryPercent != old.canaryPercent { startReview() }

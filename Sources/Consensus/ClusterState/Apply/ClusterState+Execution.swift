@@ -201,6 +201,9 @@ extension ClusterState {
         if command.hasUsage { step.usage.add(command.usage) }
         if command.hasQualityPpm { step.qualityPpm = command.qualityPpm }
         if command.hasFailure { step.failure = command.failure }
+        if status == .completed || status == .failed {
+            recordVariant(in: &step, at: stepKey, record, hasFailed: status == .failed)
+        }
         putStep(step, at: stepKey, of: &record)
         add(command.usage, to: &record)
         recordExample(step, ordinal: command.step, key, record, spec)
@@ -242,6 +245,7 @@ extension ClusterState {
     mutating func apply(_ command: UsageReported) -> Outcome {
         guard let key = TaskKey(tenant: entry.tenant, id: command.taskID) else { return .rejected(.unknownTask) }
         guard isBounded(command.usage) else { return .rejected(.invalid(field: "usage")) }
+        if command.hasBacktest { return book(command, onRun: command.backtest) }
         let cost = command.usage.costMicroUsd
         guard var record = tables.tasks[key] else {
             let rejection = absence(of: key)

@@ -35,7 +35,7 @@ extension ClusterState {
         append(example)
     }
 
-    private mutating func append(_ example: ExampleRecord) {
+    mutating func append(_ example: ExampleRecord) {
         var example = example
         (example.revision, example.recordedWall) = (currentRevision.rawValue, clock.forecastTime)
         tables.examples.append(example, at: NumberKey(lastExample + 1), &entry.changes)
@@ -45,14 +45,6 @@ extension ClusterState {
         guard let oldest, oldest.kindCode == .feedback, let key = TaskKey(tenant: oldest.tenant, id: oldest.taskID)
         else { return }
         forgetFeedback(on: key)
-    }
-
-    /// Removes a task's feedback once both the task and the feedback's examples have left the state.
-    mutating func forgetFeedback(on key: TaskKey) {
-        guard let feedback = tables.feedback[key], tables.tasks[key] == nil,
-            !tables.examples.contains(NumberKey(feedback.example))
-        else { return }
-        tables.feedback.remove(key, &entry.changes)
     }
 
     mutating func apply(_ command: FeedbackGiven) -> Outcome {
@@ -65,7 +57,8 @@ extension ClusterState {
         (example.kindCode, example.tenant, example.taskID) = (.feedback, key.tenant, key.id)
         (example.taskType, example.createdBy) = (command.taskType, command.createdBy)
         example.scorePpm = command.feedback.scorePpm
-        if let earlier = tables.feedback[key] {
+        guard command.feedback.name.isEmpty else { return addNamedScore(command, on: key, example: example) }
+        if let earlier = self.feedback(on: key) {
             if earlier.runAttempt == command.feedback.runAttempt { example.previousPpm = earlier.scorePpm }
         } else if command.hasPreviousPpm {
             example.previousPpm = command.previousPpm
@@ -76,12 +69,16 @@ extension ClusterState {
         }
         var feedback = command.feedback
         (feedback.givenWall, feedback.example) = (entry.wallTime, lastExample)
+        feedback.named = namedScores(on: key)
         tables.feedback.put(feedback, at: key, &entry.changes)
         return .done(count: 1)
     }
 
     private func problem(with command: FeedbackGiven) -> String? {
         if max(command.feedback.scorePpm, command.previousPpm) > 1_000_000 { return "score" }
+        if command.feedback.name.utf8.count > limits.identifierBytes || !command.feedback.named.isEmpty {
+            return "name"
+        }
         if command.feedback.comment.utf8.count > limits.commentBytes { return "comment" }
         if max(command.feedback.givenBy.utf8.count, command.createdBy.utf8.count) > limits.principalBytes {
             return "user"

@@ -246,8 +246,14 @@ public nonisolated struct FeedbackRecord: Sendable {
   /// The first attempt of the run that was scored.
   public var runAttempt: UInt32 = 0
 
-  /// The number of its last example.
+  /// The number of its last example; 0 in a row that only has named scores.
   public var example: UInt64 = 0
+
+  /// Empty for the overall score (since 13).
+  public var name: String = String()
+
+  /// Only in a row: the task's named scores, each for as long as its example is in the state (since 13).
+  public var named: [FeedbackRecord] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -573,7 +579,7 @@ nonisolated extension ExampleRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension FeedbackRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".FeedbackRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}score_ppm\0\u{1}comment\0\u{3}given_by\0\u{3}given_wall\0\u{3}run_attempt\0\u{1}example\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}score_ppm\0\u{1}comment\0\u{3}given_by\0\u{3}given_wall\0\u{3}run_attempt\0\u{1}example\0\u{2}b\u{5}name\0\u{1}named\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -587,6 +593,8 @@ nonisolated extension FeedbackRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.givenWall) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.runAttempt) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.example) }()
+      case 360: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 361: try { try decoder.decodeRepeatedMessageField(value: &self.named) }()
       default: break
       }
     }
@@ -611,6 +619,12 @@ nonisolated extension FeedbackRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.example != 0 {
       try visitor.visitSingularUInt64Field(value: self.example, fieldNumber: 6)
     }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 360)
+    }
+    if !self.named.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.named, fieldNumber: 361)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -621,6 +635,8 @@ nonisolated extension FeedbackRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.givenWall != rhs.givenWall {return false}
     if lhs.runAttempt != rhs.runAttempt {return false}
     if lhs.example != rhs.example {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.named != rhs.named {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -24,7 +24,13 @@ extension ClusterState {
             .map { NumberedExample(number: $0.key.value, record: $0.value.record) }
     }
 
-    public func feedback(on key: TaskKey) -> FeedbackRecord? { tables.feedback[key] }
+    /// The task's overall score.
+    public func feedback(on key: TaskKey) -> FeedbackRecord? {
+        tables.feedback[key].flatMap { $0.hasOverallScore ? $0 : nil }
+    }
+
+    /// The recent ones. PostgreSQL has the others.
+    public func namedScores(on key: TaskKey) -> [FeedbackRecord] { tables.feedback[key]?.named ?? [] }
 
     public var modelCheckpoint: ModelCheckpoint? { tables.models[SingleKey()] }
 

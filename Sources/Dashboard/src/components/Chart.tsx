@@ -14,6 +14,7 @@ import { type ReactElement, useEffect, useRef } from "react";
 import { none } from "../format";
 import { useStore } from "../store";
 import { theme } from "../theme";
+import { drawMarks, type Mark, markHeight } from "./chartMarks";
 
 ChartJS.register(
   BarController,
@@ -42,10 +43,13 @@ interface Props {
   format: (value: number) => string;
   /** Whether the value axis has only whole numbers. */
   isCount?: boolean;
+  marks?: Mark[];
 }
 
 /** A chart, with its values as a table for screen readers. Bars are stacked. */
-export function Chart({ title, kind, labels, series, format, isCount }: Props): ReactElement {
+export function Chart({ title, kind, labels, series, format, isCount, marks = [] }: Props): ReactElement {
+  const latestMarks = useRef(marks);
+  latestMarks.current = marks;
   const canvas = useRef<HTMLCanvasElement>(null);
   const chart = useRef<ChartJS<"bar" | "line", Array<number | null>, string>>();
   const type = kind === "line" ? "line" : "bar";
@@ -58,6 +62,7 @@ export function Chart({ title, kind, labels, series, format, isCount }: Props): 
         type,
         data: { labels: [], datasets: [] },
         options: { animation: false, maintainAspectRatio: false },
+        plugins: [{ id: "marks", afterDatasetsDraw: (drawn) => drawMarks(drawn, latestMarks.current) }],
       });
     return () => chart.current?.destroy();
   }, [type]);
@@ -99,6 +104,7 @@ export function Chart({ title, kind, labels, series, format, isCount }: Props): 
     chart.current.options = {
       animation: false,
       maintainAspectRatio: false,
+      layout: { padding: { top: marks.length ? markHeight : 0 } },
       indexAxis: kind === "horizontal" ? "y" : "x",
       interaction: { mode: "index", intersect: false, axis: kind === "horizontal" ? "y" : "x" },
       scales: kind === "horizontal" ? { x: values, y: categories } : { x: categories, y: values },

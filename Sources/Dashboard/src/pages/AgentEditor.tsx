@@ -94,6 +94,13 @@ function WorkerFields({ agent, error }: { agent?: Agent; error: (name: string) =
             defaultValue={agent?.cancel_grace_seconds ?? 0}
           />
         </Field>
+        <Field
+          label="Record for backtests (days)"
+          hint="How long a completed task can be backtested. 0 records nothing."
+          error={error("record_days")}
+        >
+          <input name="record_days" type="number" min={0} max={365} defaultValue={agent?.record_days ?? 0} />
+        </Field>
       </div>
       <label className="check">
         <input name="replay_model_calls" type="checkbox" defaultChecked={agent?.replay_model_calls} />
@@ -133,6 +140,7 @@ function AgentForm(props: { agent?: Agent; builtIn: Agent[] }): ReactElement {
       ...(hasWorkers && {
         child_task_types: names(values("child_task_types")),
         cancel_grace_seconds: Number(values("cancel_grace_seconds")),
+        record_days: Number(values("record_days")),
         replay_model_calls: values("replay_model_calls") !== "",
       }),
     };

@@ -2,15 +2,16 @@ import type { ReactElement } from "react";
 import { api, read } from "../api/client";
 import type { Agent } from "../api/resources";
 import { useAccount } from "../api/session";
-import { thirtyDays, useUsage } from "../api/usage";
 import { useResource } from "../api/useResource";
 import { DialogButton } from "../components/Dialog";
 import { Empty, Loaded, Notice } from "../components/Feedback";
-import { Card, Facts, Page, Stat, Stats } from "../components/Layout";
+import { Card, Facts, Page } from "../components/Layout";
 import { Time } from "../components/Values";
-import { count, dollars, duration, percent } from "../format";
+import { duration, plural } from "../format";
 import { Link, navigate } from "../router";
 import { agentPath } from "./Agents";
+import { AgentTrends } from "./trends/AgentTrends";
+import { Regressions } from "./trends/Regressions";
 
 export function AgentPage({ id }: { id: string }): ReactElement {
   const agent = useResource(id, () => read("GET /api/v1/agents/{agent_id}", { path: { agent_id: id } }), {
@@ -42,6 +43,11 @@ function Actions({ agent }: { agent: Agent }): ReactElement {
           Its tasks
         </Link>
       )}
+      {may("task:read") && agent.queue && (
+        <Link className="button" to={`/backtests?${query}`}>
+          Backtests
+        </Link>
+      )}
       {may("agent:admin") && !agent.built_in && (
         <>
           <Link className="button" to={`${agentPath(agent.agent_id)}/edit`}>
@@ -63,24 +69,17 @@ function Actions({ agent }: { agent: Agent }): ReactElement {
 
 function Details({ agent }: { agent: Agent }): ReactElement {
   const { figures, parameters = [] } = agent;
-  const usage = useUsage(thirtyDays, { group_by: "agent", agent: agent.agent_id }).data;
+  const { may } = useAccount();
   const described = (items: Array<{ name: string; description: string }>): ReactElement => (
     <Facts items={Object.fromEntries(items.map(({ name, description }) => [name, description]))} />
   );
   return (
     <>
-      {figures ? (
-        <Stats>
-          <Stat label="Runs" value={count(figures.count)} note="in 30 days, at most 10,000" />
-          <Stat label="Success rate" value={percent(figures.success_rate)} />
-          <Stat
-            label="Median duration"
-            value={duration(figures.duration_seconds.p50)}
-            note={`p95 ${duration(figures.duration_seconds.p95)}`}
-          />
-          <Stat label="Quality score" value={percent(figures.quality_score, 0)} />
-          <Stat label="Model spend" value={dollars(usage?.totals.cost_usd)} />
-        </Stats>
+      {figures && may("analytics:read") ? (
+        <>
+          <Regressions pathOf={agentPath} agents={[agent]} />
+          <AgentTrends agent={agent} />
+        </>
       ) : (
         <Notice>Statistics are unavailable: they need PostgreSQL and the permission analytics:read.</Notice>
       )}
@@ -103,6 +102,7 @@ function Details({ agent }: { agent: Agent }): ReactElement {
             "Allowed children": agent.child_task_types?.join(", "),
             "Cancellation grace": !!agent.cancel_grace_seconds && duration(agent.cancel_grace_seconds),
             "Model calls": agent.replay_model_calls && "Stored, and replayed in later attempts",
+            "Records for backtests": !!agent.record_days && `Kept for ${plural(agent.record_days, "day")}`,
             Model: agent.model,
             Prompt: agent.prompt && <pre>{agent.prompt}</pre>,
             Changed: agent.updated_at && (

@@ -3,7 +3,6 @@ import { allPages, api } from "../api/client";
 import { type Agent, useAgents } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
-import { amountOf, thirtyDays, useUsage } from "../api/usage";
 import { useResource } from "../api/useResource";
 import { describe, Loaded, Notice } from "../components/Feedback";
 import { Page } from "../components/Layout";
@@ -11,6 +10,7 @@ import { Table } from "../components/Table";
 import { Badge } from "../components/Values";
 import { count, dollars, duration, none, percent } from "../format";
 import { Link } from "../router";
+import { Regressions } from "./trends/Regressions";
 
 export function agentPath(id: string): string {
   return `/agents/${encodeURIComponent(id)}`;
@@ -28,7 +28,6 @@ export function Agents(): ReactElement {
       ),
     { pollSeconds: 15 },
   );
-  const usage = useUsage(thirtyDays, { group_by: "agent" }).data;
   const totals = (agent: Agent): Schemas["RunFigures"] | undefined =>
     figures.data?.find((one) => one.agent_id === agent.agent_id)?.totals;
   const newAgent = may("agent:admin") && (
@@ -39,6 +38,7 @@ export function Agents(): ReactElement {
   return (
     <Page title="Agents" subtitle="Statistics cover the last 30 days." actions={newAgent}>
       {figures.error && <Notice>Statistics are unavailable. {describe(figures.error)}</Notice>}
+      {agents.data && !figures.error && <Regressions pathOf={agentPath} agents={agents.data} />}
       <Loaded resource={agents}>
         {(all) => (
           <div className="card">
@@ -73,7 +73,7 @@ export function Agents(): ReactElement {
                 {
                   header: "Cost",
                   kind: "number",
-                  cell: (agent) => dollars(amountOf(usage, agent.agent_id, "cost_usd")),
+                  cell: (agent) => dollars(totals(agent)?.cost_usd),
                 },
               ]}
             />

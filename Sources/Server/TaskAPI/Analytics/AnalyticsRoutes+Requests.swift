@@ -57,7 +57,7 @@ extension AnalyticsRoutes {
 }
 
 extension FiguresQuery {
-    fileprivate init(_ call: Call, now: WallTime, _ limits: APILimits) throws(Problem) {
+    init(_ call: Call, now: WallTime, _ limits: APILimits) throws(Problem) {
         // Requests of one minute share their range, and so their cached response.
         let minute = Bucket.minute.seconds * 1_000_000
         let to = try call.time("to") ?? WallTime(microsecondsSince1970: (now.microsecondsSince1970 / minute + 1) * minute)
@@ -83,7 +83,7 @@ extension FiguresQuery {
             + " \(hiddenCreators) \(scope.map { [$0.user] + $0.teams } ?? [])"
     }
 
-    fileprivate func write(to json: inout JSONWriter) {
+    func write(to json: inout JSONWriter) {
         json.field("from", from.rfc3339)
         json.field("to", to.rfc3339)
         json.field("bucket", bucket.rawValue)

@@ -35,7 +35,7 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
                 responses: [.init(200, "The prediction.", schema: "Prediction")], handler: submission.predictTask),
             Route(
                 method: .post, path: path, access: .needsForTask(.executeTasks), operation: "give_feedback",
-                summary: "Score a finished task's result. A later score replaces the earlier one.",
+                summary: "Score a finished task's result. A later score replaces an earlier one of its name.",
                 body: .json(schema: "NewFeedback", isOptional: false),
                 responses: [
                     .init(200, "The feedback.", schema: "Feedback"),
@@ -43,7 +43,7 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
                 ], handler: giveFeedback),
             Route(
                 method: .get, path: path, access: .needs(.readTasks), operation: "read_feedback",
-                summary: "Get the feedback on a task's current run.",
+                summary: "Get the overall score of a task's current run.",
                 responses: [.init(200, "The feedback; its fields are null if there is none.", schema: "Feedback")],
                 handler: readFeedback),
         ]
@@ -51,11 +51,13 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
 
     private func giveFeedback(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
-        var fields = try fields(of: call, known: ["score", "comment"])
+        var fields = try fields(of: call, known: ["score", "comment", "name"])
         var command = FeedbackGiven()
         fields.require("score")
         command.feedback.scorePpm = UInt32(((fields.number("score", 0...1) ?? 0) * 1e6).rounded())
         command.feedback.comment = fields.text("comment", 0...Limits.version1.commentBytes) ?? ""
+        let name = fields.text("name", 1...Limits.version1.identifierBytes) ?? ScoreName.overall
+        if !ScoreName.isValid(name) { fields.refuse("name", "must be \(ScoreName.expectation)") }
         try fields.check()
         let state = try await newest()
         try state.requireLearning()
@@ -65,8 +67,13 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
         }
         (command.taskID, command.taskType, command.createdBy) = (key.id, task.taskType, task.createdBy)
         (command.feedback.givenBy, command.feedback.runAttempt) = (call.caller.name, task.execution.runAttempt)
-        command.agents = Set(task.currentExecutions.filter { $0.status == .completed }.map(\.agent)).sorted()
-        if let earlier = try await feedback(on: task, in: state) { command.previousPpm = earlier.scorePpm }
+        if name == ScoreName.overall {
+            command.agents = Set(task.currentExecutions.filter { $0.status == .completed }.map(\.agent)).sorted()
+            if let earlier = try await feedback(on: task, in: state) { command.previousPpm = earlier.scorePpm }
+        } else {
+            try await checkNamedScore(name, on: task, in: state)
+            command.feedback.name = name
+        }
         let outcome: Outcome
         do throws(RequestError) {
             outcome = try await propose(.feedbackGiven(command), for: call)
@@ -74,7 +81,16 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
             throw Problem(write: error)
         }
         if case .rejected(let rejection) = outcome { throw refusal(rejection) }
-        return answer(cluster.state.feedback(on: key), on: key)
+        return answer(cluster.state.scores(on: key).first { $0.name == command.feedback.name }, on: key)
+    }
+
+    private func checkNamedScore(_ name: String, on task: StoredTask, in state: ClusterState) async throws(Problem) {
+        try state.require(version: ClusterState.trendsSince, for: "a score with a name")
+        let scores = try await ScoreReader(history: history, state: state).scores(of: [task])[0]
+        let limit = Limits.version1.scoresPerTask
+        guard scores.count(where: { !$0.name.isEmpty && $0.name != name }) < limit else {
+            throw Problem(.wrongState, "the task has \(limit) named scores, which is the limit; use one of their names")
+        }
     }
 
     private func readFeedback(_ call: Call) async throws(Problem) -> Answer {
@@ -99,10 +115,7 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
     private func answer(_ feedback: FeedbackRecord?, on key: TaskKey) -> Answer {
         .json { json in
             json.field("task_id", key.id)
-            json.field("score", decimal: feedback.map { UInt64($0.scorePpm) }, digits: 6)
-            json.field("comment", feedback?.comment)
-            json.field("given_by", feedback?.givenBy)
-            json.field("given_at", feedback.map { WallTime(unsigned: $0.givenWall).rfc3339 })
+            json.scoreFields(feedback)
         }
     }
 }

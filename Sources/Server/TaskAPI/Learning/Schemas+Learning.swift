@@ -61,14 +61,16 @@ extension Schemas {
         (
             "NewFeedback",
             object(
-                ["score": probability, "comment": text(0...Limits.version1.commentBytes)], required: ["score"],
-                isClosed: true)
+                [
+                    "score": probability, "comment": text(0...Limits.version1.commentBytes),
+                    "name": text(matching: ScoreName.pattern, example: "accuracy"),
+                ], required: ["score"], isClosed: true)
         ),
         (
             "Feedback",
             record([
                 "task_id": string, "score": share, "comment": nullable(string), "given_by": nullable(string),
-                "given_at": nullable(time),
+                "given_at": nullable(time), "name": string,
             ])
         ),
     ]

@@ -25,6 +25,7 @@ extension StorageSchema {
             IF cardinality(ids) = 0 THEN RETURN; END IF;
             DELETE FROM integration_deliveries WHERE tenant = owner_tenant AND task_id = ANY (ids);
             DELETE FROM task_feedback WHERE tenant = owner_tenant AND task_id = ANY (ids);
+            DELETE FROM task_scores WHERE tenant = owner_tenant AND task_id = ANY (ids);
             DELETE FROM ml_training_data WHERE tenant = owner_tenant AND task_id IN (SELECT unnest(ids));
             DELETE FROM task_journal WHERE tenant = owner_tenant AND task_id = ANY (ids);
             DELETE FROM task_resumes WHERE tenant = owner_tenant AND task_id = ANY (ids);

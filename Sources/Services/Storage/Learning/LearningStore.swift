@@ -48,10 +48,10 @@ public struct LearningStore: Sendable {
         let batch = Array(pending.prefix { $0.record.revision <= confirmed.rawValue }.prefix(Self.batchExamples))
         var statements = batch.isEmpty ? [] : [ExampleColumns.insertion(of: batch) { cluster.ownsDatabase(&$0) }]
         for example in batch where example.record.kindCode == .feedback {
-            guard let key = TaskKey(tenant: example.record.tenant, id: example.record.taskID),
-                let feedback = state.feedback(on: key), feedback.example == example.number
-            else { continue }
-            statements.append(Self.upsert(feedback, on: key, cluster))
+            guard let key = TaskKey(tenant: example.record.tenant, id: example.record.taskID) else { continue }
+            for feedback in state.scores(on: key) where feedback.example == example.number {
+                statements.append(Self.upsert(feedback, on: key, cluster))
+            }
         }
         let tasks = batch.compactMap { TaskKey(tenant: $0.record.tenant, id: $0.record.taskID) }
         statements = DeletionSQL.guarding(statements, about: tasks, in: state)
@@ -73,17 +73,21 @@ public struct LearningStore: Sendable {
         -> PostgresStatement
     {
         var sql = BoundSQL()
-        let texts = [key.tenant, key.id, feedback.comment, feedback.givenBy].map { sql.bind(.text($0.storable)) }
+        let isNamed = !feedback.name.isEmpty
+        let table = isNamed ? "task_scores" : "task_feedback"
+        let keyColumns = isNamed ? "tenant, task_id, name" : "tenant, task_id"
+        let keys = [key.tenant, key.id] + (isNamed ? [feedback.name] : [])
+        let texts = (keys + [feedback.comment, feedback.givenBy]).map { sql.bind(.text($0.storable)) }
         let numbers = [feedback.runAttempt, feedback.scorePpm].map { sql.bind(.int8(Int64($0))) + "::bigint" }
         let time = ExampleColumns.time(sql.bind(.int8(Int64(clamping: feedback.givenWall))) + "::bigint")
         let condition = cluster.ownsDatabase(&sql)
         return PostgresStatement(
             """
-            INSERT INTO task_feedback (tenant, task_id, comment, given_by, run_attempt, score_ppm, given_at)
+            INSERT INTO \(table) AS f (\(keyColumns), comment, given_by, run_attempt, score_ppm, given_at)
             SELECT \((texts + numbers).joined(separator: ", ")), \(time) WHERE \(condition)
-            ON CONFLICT (tenant, task_id) DO UPDATE SET comment = excluded.comment, given_by = excluded.given_by,
+            ON CONFLICT (\(keyColumns)) DO UPDATE SET comment = excluded.comment, given_by = excluded.given_by,
                 run_attempt = excluded.run_attempt, score_ppm = excluded.score_ppm, given_at = excluded.given_at
-            WHERE task_feedback.given_at <= excluded.given_at
+            WHERE f.given_at <= excluded.given_at
             """, sql.values)
     }
 
@@ -109,20 +113,32 @@ public struct LearningStore: Sendable {
     // MARK: Reading
 
     public func feedback(on key: TaskKey, of cluster: ClusterIdentity) async throws(StorageError) -> FeedbackRecord? {
+        try await scores(on: [key], includesNamed: false, of: cluster)[key.id]?.first
+    }
+
+    /// By task ID.
+    /// - Parameter keys: of one tenant.
+    public func scores(on keys: [TaskKey], includesNamed: Bool, of cluster: ClusterIdentity) async throws(StorageError)
+        -> [String: [FeedbackRecord]]
+    {
+        guard let tenant = keys.first?.tenant else { return [:] }
+        let source = "SELECT *, ''::text AS name FROM task_feedback" + (includesNamed ? " UNION ALL TABLE task_scores" : "")
         let statement = PostgresStatement(
-            "SELECT * FROM task_feedback WHERE tenant = $1 AND task_id = $2",
-            [.text(key.tenant.storable), .text(key.id)])
-        return try await pool.rows(
+            "SELECT * FROM (\(source)) s WHERE tenant = $1 AND task_id = ANY ($2)",
+            [.text(tenant.storable), .textArray(keys.map(\.id))])
+        let scores = try await pool.rows(
             statement, of: cluster, operation: "feedback_read", timeout: StorageLimits().readDeadline
         )
-        .decoded { row throws(PostgresError) in
+        .decoded { row throws(PostgresError) -> (String, [FeedbackRecord]) in
             var feedback = FeedbackRecord()
+            feedback.name = try row.decode("name")
             (feedback.scorePpm, feedback.runAttempt) = (try row.unsigned("score_ppm"), try row.unsigned("run_attempt"))
             (feedback.comment, feedback.givenBy) = (try row.decode("comment"), try row.decode("given_by"))
             feedback.givenWall = UInt64(
                 clamping: try row.decode("given_at", as: PostgresTimestamp.self).microsecondsSinceUnixEpoch)
-            return feedback
-        }.first
+            return (try row.decode("task_id"), [feedback])
+        }
+        return Dictionary(scores, uniquingKeysWith: +)
     }
 
     /// The newest examples before this one, oldest first.
@@ -164,5 +180,12 @@ public struct LearningStore: Sendable {
         -> PostgresRows
     {
         try await pool.rows(statement, of: cluster, operation: "learning_read", timeout: Self.timeout)
+    }
+}
+
+extension ClusterState {
+    /// The task's scores that are in the state, with and without a name.
+    public func scores(on key: TaskKey) -> [FeedbackRecord] {
+        namedScores(on: key) + [feedback(on: key)].compactMap(\.self)
     }
 }

@@ -3,7 +3,7 @@ import Postgres
 extension StorageSchema {
     /// Records which of the nodes' direct writes the database has, and which it has lost. Indexes reassigned tasks.
     /// Adds fractions of a micro-dollar, estimates and the providers' request IDs to the usage ledger.
-    /// Adds the tables of conversations, and those that count log lines against a quota.
+    /// Adds the tables of conversations, scores and trends, and those that count log lines against a quota.
     static let receipts = PostgresMigration(
         number: 20, name: "receipts",
         sql: #"""
@@ -30,6 +30,8 @@ extension StorageSchema {
 
             CREATE INDEX tasks_by_assignee ON tasks (tenant, (execution_metadata ->> 'assignee'))
                 WHERE execution_metadata ->> 'assignee' IS NOT NULL;
+            CREATE INDEX tasks_by_tag ON tasks USING gin ((execution_metadata -> 'tags')) WITH (fastupdate = off)
+                WHERE execution_metadata -> 'tags' IS NOT NULL;
             CREATE INDEX task_events_assigned ON task_events (tenant, (data ->> 'assignee'), revision DESC, ordinal DESC)
                 WHERE kind IN ('task_completed', 'task_failed', 'approval_required') AND data ->> 'assignee' IS NOT NULL;
 
@@ -52,5 +54,5 @@ extension StorageSchema {
                 ADD unpriced_calls bigint NOT NULL DEFAULT 0,
                 ADD audio_input_tokens bigint NOT NULL DEFAULT 0,
                 ADD audio_output_tokens bigint NOT NULL DEFAULT 0;
-            """# + conversationTables + logUsageTables)
+            """# + conversationTables + logUsageTables + trendTables)
 }

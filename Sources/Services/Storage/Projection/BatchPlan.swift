@@ -9,7 +9,16 @@ struct BatchPlan {
         var task: StoredTask
         /// Nil until the task has ended, and while the cluster may go back to a version that keeps none.
         let archive: TaskRow.Archive?
+        /// One for each execution; empty if none can have one.
+        let variants: [StepVariant]
         var isReduced = false
+
+        var executionRows: [[PostgresValue]] {
+            task.executions.enumerated().map { place, execution in
+                let variant = variants.isEmpty ? StepVariant() : variants[place]
+                return ExecutionRow.row(execution, variant, of: task.key, task.revision.stored)
+            }
+        }
     }
 
     private var entries: [Entry] = []
@@ -25,6 +34,7 @@ struct BatchPlan {
     /// Each task and execution has a statement of its own, so that an error names its task. A single task always has,
     /// because it may need several round trips.
     private var isSeparate = false
+    private let hasVariants: Bool
 
     var journal = JournalBatch()
 
@@ -35,6 +45,7 @@ struct BatchPlan {
             zip(items, items.dropFirst()).allSatisfy { $0.revision <= $1.revision },
             "the watermark claims everything before the last item, so items come in the outbox's order")
         through = items.first?.revision.predecessor ?? .zero
+        hasVariants = state.supportsTrends
         let keepsArchives = state.machineVersion >= ClusterState.evidenceSince
         var statements = 0
         for item in items {
@@ -54,7 +65,10 @@ struct BatchPlan {
                 bytes += size
                 statements += count
                 if let finished { journal.add(finished) }
-                entries.append(Entry(item: item, task: task, archive: archive))
+                let isPlain =
+                    view.record.bindings.isEmpty && task.execution.attempt <= 1 && view.status != .failed
+                let variants = isPlain ? [] : state.executions(of: item.key).compactMap(\.record?.variant)
+                entries.append(Entry(item: item, task: task, archive: archive, variants: variants))
             } else if let deletion = state.deletion(item.key) {
                 deletions.append((item, deletion.deletedBy))
                 if deletion.isErasure { erasures.append((item.key, deletion.deletedBy)) }
@@ -105,12 +119,11 @@ struct BatchPlan {
         var deleting = deletions.isEmpty ? [] : [DeletionSQL.delete(deletions)]
         if !erasures.isEmpty { deleting.append(DeletionSQL.eraseChildren(of: erasures)) }
         if !isSeparate, entries.count > 1 {
-            let executions = entries.flatMap { entry in
-                entry.task.executions.map { ExecutionRow.row($0, of: entry.task.key, entry.task.revision.stored) }
-            }
+            let executions = entries.flatMap(\.executionRows)
+            let steps = executions.isEmpty ? [] : [ExecutionRow.statement(executions, hasVariants: hasVariants)]
             let tasks = TaskRow.statement(entries.map { ($0.task, $0.archive) })
             let rest = journal.statements.map(\.statement) + deleting
-            return [[tasks] + (executions.isEmpty ? [] : [ExecutionRow.statement(executions)]) + rest]
+            return [[tasks] + steps + rest]
         }
         var parts: [[PostgresStatement]] = [[]]
         var partBytes = 0
@@ -125,15 +138,12 @@ struct BatchPlan {
             partBytes += bytes
         }
         for entry in entries {
-            let revision = entry.task.revision.stored
             let own =
                 (entry.task.parameters?.count ?? 0) + (entry.task.result?.count ?? 0)
                 + (entry.archive?.spec.count ?? 0)
             add(TaskRow.statement([(entry.task, entry.archive)]), bytes: own)
-            for execution in entry.task.executions {
-                add(
-                    ExecutionRow.statement([ExecutionRow.row(execution, of: entry.task.key, revision)]),
-                    bytes: execution.result?.count ?? 0)
+            for (execution, row) in zip(entry.task.executions, entry.executionRows) {
+                add(ExecutionRow.statement([row], hasVariants: hasVariants), bytes: execution.result?.count ?? 0)
             }
         }
         for (statement, bytes) in journal.statements { add(statement, bytes: bytes) }

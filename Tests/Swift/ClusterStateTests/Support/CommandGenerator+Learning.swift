@@ -17,6 +17,9 @@ extension CommandGenerator {
         command.taskID = state.tasks(tenant: "default", limit: 20).tasks.randomElement(using: &random)?.key.id ?? "gone"
         command.feedback.scorePpm = UInt32(random.below(1_100_000))
         command.agents = (0..<random.below(3)).map { "a\($0)" }
+        if state.supportsTrends, command.feedback.scorePpm.isMultiple(of: 2) {
+            command.feedback.name = "s\(command.agents.count)"
+        }
         return .feedbackGiven(command)
     }
 

@@ -30,25 +30,29 @@ export function DeployButton({ deployment, version }: { deployment: Deployment; 
   );
 }
 
+export function RollBackButton({ queue, target }: { queue: string; target: string }): ReactElement {
+  return (
+    <DialogButton
+      label="Roll back"
+      subject={queue}
+      title={`Roll ${queue} back to ${target}?`}
+      onConfirm={async () => {
+        // The rollback route would undo the rollback of a user who was faster.
+        await api("PUT /api/v1/queues/{queue}/deployment", { path: { queue }, body: { version: target } });
+        return `Version ${target} gets all new steps.`;
+      }}
+    >
+      <p>All new steps go to {target}. Steps that have started stay with their version until you move them.</p>
+    </DialogButton>
+  );
+}
+
 export function UndoButtons({ deployment }: { deployment: Deployment }): ReactElement {
   const { queue, current, previous, canary } = deployment;
   const target = canary ? current : previous;
   return (
     <>
-      {target && (
-        <DialogButton
-          label="Roll back"
-          subject={queue}
-          title={`Roll ${queue} back to ${target}?`}
-          onConfirm={async () => {
-            // The rollback route would undo the rollback of a user who was faster.
-            await api("PUT /api/v1/queues/{queue}/deployment", { path: { queue }, body: { version: target } });
-            return `Version ${target} gets all new steps.`;
-          }}
-        >
-          <p>All new steps go to {target}. Steps that have started stay with their version until you move them.</p>
-        </DialogButton>
-      )}
+      {target && <RollBackButton queue={queue} target={target} />}
       {current && (
         <DialogButton
           label="Undeploy"
