@@ -110,14 +110,42 @@ struct JournalRows {
         what += " \(entry["status"])\(entry.after)\(Self.usage(entry.value))"
         if entry.value["replayed"]?.boolValue == true { what += ", replayed" }
         if entry.value["changed"]?.boolValue == true { what += ", request changed and paid again" }
+        what += Self.ending(entry["finish_reason"])
         // One successful attempt would only repeat the headline.
         let attempts = entry.value["provider_attempts"]?.arrayValue ?? []
         let isPlain = attempts.count == 1 && entry["status"] == "completed"
         var details: [String] = isPlain ? [] : attempts.map { Self.providerAttempt($0) }
+        details += settings(entry)
         let prompt = (entry.value["prompt"]?.arrayValue ?? []).compactMap { journal.messages[TaskPrinting.plain($0)] }
         for sent in showsAll ? prompt : Array(prompt.suffix(1)) { details += message(sent) }
         if let response = entry.value["response"], response != .null { details += message(response) }
         return entry.row(what, details + [entry.error])
+    }
+
+    private static func ending(_ finishReason: String) -> String {
+        switch finishReason {
+        case "": ""
+        case "length": ", CUT OFF at the token limit"
+        case "content_filter": ", CUT OFF by the content filter"
+        default: ", finish reason \(finishReason)"
+        }
+    }
+
+    /// The tools and parameters of a model call.
+    private func settings(_ entry: Entry) -> [String] {
+        let tools = (entry.value["tools"]?.arrayValue ?? []).compactMap { journal.tools[TaskPrinting.plain($0)] }
+        var lines: [String] = []
+        if showsAll {
+            lines = tools.map { labelled("offered tool", $0) }
+        } else if !tools.isEmpty {
+            let names = tools.map { TaskPrinting.plain($0["name"]) }.joined(separator: ", ")
+            lines = ["offered tools: \(shortened(names))"]
+        }
+        if entry.value["parameters"]?.objectValue?.isEmpty == false {
+            lines.append(labelled("parameters", entry.value["parameters"]))
+        }
+        if !entry["dropped_parameters"].isEmpty { lines.append("not sent as given: \(entry["dropped_parameters"])") }
+        return lines
     }
 
     private func message(_ message: JSONValue) -> [String] {
@@ -127,7 +155,11 @@ struct JournalRows {
             let arguments = call["arguments"]?.stringValue ?? Self.json(call["arguments"] ?? .null)
             return "\(role) calls \(TaskPrinting.plain(call["name"])): \(shortened(arguments))"
         }
-        return text.isEmpty ? calls : ["\(role): \(shortened(text))"] + calls
+        var lines: [String] = []
+        if showsAll, let reasoning = message["reasoning"]?.stringValue { lines.append("\(role) reasons: \(reasoning)") }
+        if !text.isEmpty { lines.append("\(role): \(shortened(text))") }
+        if let types = message["attachments"] { lines.append("\(role) attaches: \(TaskPrinting.plain(types))") }
+        return lines + calls
     }
 
     private func toolCall(_ entry: Entry) -> TimelineRow {

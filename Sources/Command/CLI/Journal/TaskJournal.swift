@@ -13,6 +13,8 @@ struct TaskJournal {
     var entries: [JSONValue] = []
     /// The messages that model calls name in their prompts, by ID.
     var messages: [String: JSONValue] = [:]
+    /// The tools that model calls have offered, by ID.
+    var tools: [String: JSONValue] = [:]
     var showsContent = true
     var isComplete = true
     /// The node's time when it served the first page.
@@ -51,6 +53,7 @@ struct TaskJournal {
     mutating func add(_ page: JSONValue) {
         entries += page["entries"]?.arrayValue ?? []
         messages.merge(page["messages"]?.objectValue ?? [:]) { known, _ in known }
+        tools.merge(page["tools"]?.objectValue ?? [:]) { known, _ in known }
         if page["shows_content"]?.boolValue == false { showsContent = false }
         if page["complete"]?.boolValue == false { isComplete = false }
         if now == nil { now = page["now"]?.stringValue }
@@ -70,7 +73,7 @@ struct TaskJournal {
 
     var json: JSONValue {
         JSONValue(members: [
-            "entries": .array(entries), "messages": JSONValue(members: messages),
+            "entries": .array(entries), "messages": JSONValue(members: messages), "tools": JSONValue(members: tools),
             "shows_content": .bool(showsContent), "complete": .bool(isComplete),
         ])
     }

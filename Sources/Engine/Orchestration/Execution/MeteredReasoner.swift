@@ -43,12 +43,16 @@ struct MeteredReasoner: Reasoner {
             request.maximumCostMicroUSD = Int64(clamping: share)
         }
         let start = ContinuousClock.now
-        var outcome = await attached(to: reservation).reason(request)
+        var (outcome, response) = await call(request, with: reservation)
         if outcome.answer == nil, case .exhausted? = reservation.failure {
             outcome.refusal = "the rest of budget_usd does not cover another attempt of the model call"
             outcome.awaitsBudget = asksForBudget
         }
-        if let journal { journal.record(ModelCall(outcome, since: start), prompt: request.chat.messages) }
+        if let journal {
+            var entry = ModelCall(outcome, since: start)
+            if let response { entry.setResponse(response.answer.value) }
+            journal.record(entry, prompt: response?.prompt(for: request) ?? ModelPrompt(request.chat))
+        }
         run.expenses.add(outcome, of: ordinal)
         if isShared {
             await book(freeing: reservation)
@@ -68,10 +72,12 @@ struct MeteredReasoner: Reasoner {
         return spec.hasLineage || spec.hasWorkerSteps || spec.asksForBudget
     }
 
-    private func attached(to reservation: RequestReservation) -> any Reasoner {
-        guard var routed = reasoner as? ProviderReasoner else { return reasoner }
+    private func call(
+        _ request: ReasoningRequest, with reservation: RequestReservation
+    ) async -> (outcome: ReasoningOutcome, response: ProviderReasoner.Response?) {
+        guard var routed = reasoner as? ProviderReasoner else { return (await reasoner.reason(request), nil) }
         routed.reservation = reservation
-        return routed
+        return await routed.call(request)
     }
 
     /// Returns the most that the first attempt may cost.

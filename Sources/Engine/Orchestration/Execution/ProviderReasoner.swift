@@ -45,7 +45,20 @@ public struct ProviderReasoner: Reasoner {
 
     public var acceptsSourceText: Bool { !router.providersOfOpaqueContent(options).isEmpty }
 
-    public func reason(_ request: ReasoningRequest) async -> ReasoningOutcome {
+    /// What a provider has responded, and the context size to which the request was fitted for it.
+    struct Response {
+        let answer: RoutedAnswer<ChatCompletion>
+        let contextTokens: Int?
+
+        func prompt(for request: ReasoningRequest) -> ModelPrompt {
+            let chat = contextTokens.map { request.chat(fitting: $0) } ?? request.chat
+            return ModelPrompt(chat, dropped: answer.changes.dropped)
+        }
+    }
+
+    public func reason(_ request: ReasoningRequest) async -> ReasoningOutcome { await call(request).outcome }
+
+    func call(_ request: ReasoningRequest) async -> (outcome: ReasoningOutcome, response: Response?) {
         let bill = Bill()
         var options = options
         options.bill = bill
@@ -57,7 +70,8 @@ public struct ProviderReasoner: Reasoner {
         options.showDraft = request.showDraft
         if let deadline = request.deadline { options.budget = min(deadline - .now, options.budget) }
         do throws(RoutingError) {
-            let answer = try await complete(request, options)
+            let response = try await complete(request, options)
+            let answer = response.answer
             var reply = ReasoningOutcome.Answer(
                 text: answer.value.text,
                 calls: answer.value.toolCalls.map { ReasoningCall(id: $0.id, tool: $0.name, arguments: $0.arguments) },
@@ -69,7 +83,7 @@ public struct ProviderReasoner: Reasoner {
                 tokens: TokenCount(input: bill.usage.input, output: bill.usage.output),
                 costMicroUSD: bill.cost.amount)
             outcome.refusal = answer.value.refusal.map { "\(answer.provider): the model refused: \($0.prefix(300))" }
-            return outcome
+            return (outcome, response)
         } catch {
             var outcome = ReasoningOutcome(
                 answer: nil, attempts: Self.attempts(error.attempts),
@@ -79,7 +93,7 @@ public struct ProviderReasoner: Reasoner {
             case .quota(let refusal): outcome.refusal = refusal.message
             case .noProvider, .refused, .exhausted, .overBudget, .cancelled: break
             }
-            return outcome
+            return (outcome, nil)
         }
     }
 
@@ -90,7 +104,7 @@ public struct ProviderReasoner: Reasoner {
     /// Waits while a quota throttles the call, as long as its time allows.
     private func complete(
         _ request: ReasoningRequest, _ options: RoutingOptions
-    ) async throws(RoutingError) -> RoutedAnswer<ChatCompletion> {
+    ) async throws(RoutingError) -> Response {
         var options = options
         let end = ContinuousClock.now + options.budget
         var billed = MicroUSD.zero
@@ -98,7 +112,10 @@ public struct ProviderReasoner: Reasoner {
             options.account = account
             if self.options.providers == nil { router.chooseAllowedModels(&options) }
             do throws(RoutingError) {
-                return try await router.complete(request.chat, options) { request.chat(fitting: $0) }
+                let answer = try await router.complete(request.chat, options) { request.chat(fitting: $0) }
+                let provider = router.providers.first { $0.id == answer.provider }
+                let model = provider?.serving(options.models[answer.provider])
+                return Response(answer: answer, contextTokens: model?.contextTokens)
             } catch {
                 guard case .quota(.throttled(_, let wait)) = error, wait < end - .now else { throw error }
                 guard (try? await Task.sleep(for: Self.throttledRetryInterval)) != nil else { break }

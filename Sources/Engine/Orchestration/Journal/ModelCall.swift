@@ -15,7 +15,9 @@ package struct ModelCall: Sendable {
     package let usage: TokenUsage
     package let cost: MicroUSD
     package var error: String?
-    package var response: ChatMessage?
+    private(set) var response: ChatMessage?
+    /// Nil unless the model has finished a response.
+    private(set) var finish: FinishReason?
     /// The call got a stored response.
     package var isReplayed = false
     /// An earlier attempt made a different request at this point.
@@ -42,5 +44,13 @@ package struct ModelCall: Sendable {
         model = answer.model
         let calls = answer.calls.map { ToolCall(id: $0.id, name: $0.tool, arguments: $0.arguments) }
         response = ChatMessage(.assistant, answer.text, toolCalls: calls)
+    }
+
+    /// The status must be set, because an interrupted response has no finish reason.
+    package mutating func setResponse(_ completion: ChatCompletion) {
+        response = ChatMessage(
+            .assistant, completion.refusal ?? completion.text, toolCalls: completion.toolCalls,
+            reasoning: completion.reasoning)
+        if status != .interrupted { finish = completion.finish }
     }
 }

@@ -1,7 +1,7 @@
 import AgentRuntime
 import ClusterState
 import JSON
-package import Providers
+import Providers
 package import Storage
 package import Telemetry
 import TextEncoding
@@ -13,6 +13,8 @@ public struct StepJournal: Sendable {
     private static let textBytes = 64 << 10
     private static let nameBytes = 256
     private static let errorBytes = 2_000
+    private static let toolsPerCall = 1_024
+    private static let parametersPerCall = 64
 
     let recorder: JournalRecorder
     let task: TaskKey
@@ -25,7 +27,7 @@ public struct StepJournal: Sendable {
     package var recordsPrompts: Bool { policy.recordsPrompts }
 
     /// - Parameter prompt: evaluated only if prompts are recorded.
-    package func record(_ call: ModelCall, prompt: @autoclosure () -> [ChatMessage]) {
+    package func record(_ call: ModelCall, prompt: @autoclosure () -> ModelPrompt?) {
         var attempts = call.attempts
         for place in attempts.indices { attempts[place].error = attempts[place].error.map(policy.redact) }
         var entry = finished(.modelCall, name: call.model, status: call.status.rawValue, after: call.duration) { json in
@@ -37,15 +39,18 @@ public struct StepJournal: Sendable {
                     json.field("output", call.usage.output)
                 })
             json.field("cost_usd", decimal: UInt64(clamping: call.cost.amount), digits: 6)
+            if let finish = call.finish { json.field("finish_reason", name(of: finish)) }
+            if call.finish == .length || call.finish == .contentFilter { json.field("cut_off", true) }
             if call.isReplayed { json.field("replayed", true) }
             if call.isChanged { json.field("changed", true) }
             json.field("provider_attempts", raw: try? AgentJSON.encode(attempts))
             json.field("error", call.error.map { policy.redacted($0, cutTo: Self.errorBytes) })
         }
         if recordsPrompts, !call.isReplayed {
-            let messages = prompt().map(id(of:))
+            let prompt = prompt()
             entry.setContent { json in
-                json.field("prompt", strings: messages)
+                json.field("prompt", strings: (prompt?.request.messages ?? []).map { id(of: $0) })
+                if let prompt { writeSettings(of: prompt, to: &json) }
                 guard let response = call.response else { return }
                 json.field("response", object: { write(response, to: &$0) })
             }
@@ -129,16 +134,54 @@ public struct StepJournal: Sendable {
         return JournalEntry(kind, at: JournalEntry.Position(start, id: id), until: end, step: step, summary, more: more)
     }
 
-    /// A conversation repeats its messages in every call, so each is stored once, under the digest of what is stored.
+    private func name(of finish: FinishReason) -> String {
+        guard case .other(let word) = finish else { return finish.name }
+        return policy.redacted(word, cutTo: Self.nameBytes)
+    }
+
+    private func writeSettings(of prompt: ModelPrompt, to json: inout JSONWriter) {
+        json.field("tools", strings: prompt.request.describedTools.prefix(Self.toolsPerCall).map { id(of: $0) })
+        let parameters = prompt.request.describedParameters.sorted { $0.key < $1.key }
+        json.name("parameters")
+        json.object { json in
+            for (name, value) in parameters.prefix(Self.parametersPerCall) where name.utf8.count <= Self.nameBytes {
+                json.name(policy.redact(name))
+                json.raw(redacted(value))
+            }
+        }
+        guard !prompt.dropped.isEmpty else { return }
+        let dropped = Set(prompt.dropped).sorted().prefix(Self.parametersPerCall)
+        json.field("dropped_parameters", strings: dropped.map { policy.redacted($0, cutTo: Self.nameBytes) })
+    }
+
+    /// A large value becomes a string with its beginning.
+    private func redacted(_ value: JSONValue) -> [UInt8] {
+        let text = policy.redacted(json: value.written())
+        guard text.count > Self.textBytes else { return text }
+        return JSONValue.string(String(decoding: text.prefix(Self.textBytes), as: UTF8.self)).written()
+    }
+
     private func id(of message: ChatMessage) -> String {
-        recorder.record(message: message, of: task, owner: owner) {
-            let content = JSONWriter.document { json in json.object { write(message, to: &$0) } }
+        store(message, prefix: "") { write(message, to: &$0) }
+    }
+
+    private func id(of tool: ToolDefinition) -> String {
+        store(tool, prefix: JournalEntry.Position.toolPrefix) { json in
+            json.field("name", tool.name.cut(toBytes: Self.nameBytes))
+            json.field("description", policy.redacted(tool.description, cutTo: Self.textBytes))
+            json.field("parameters", raw: redacted(tool.parameters))
+        }
+    }
+
+    /// A conversation repeats its messages and tools in every call, so each is stored once, under the digest of what is
+    /// stored.
+    private func store(_ part: some Hashable, prefix: String, fields: (inout JSONWriter) -> Void) -> String {
+        recorder.record(message: part, of: task, owner: owner) {
+            let content = JSONWriter.document { $0.object(fields) }
             var digest = StreamDigest()
             digest.update(content)
-            var entry = JournalEntry(.promptMessage, at: JournalEntry.Position(message: String(digest.text.prefix(24))))
-            {
-                _ in
-            }
+            let position = JournalEntry.Position(message: "\(prefix)\(digest.text.prefix(24))")
+            var entry = JournalEntry(.promptMessage, at: position) { _ in }
             entry.content = content
             return entry
         }
@@ -147,6 +190,11 @@ public struct StepJournal: Sendable {
     private func write(_ message: ChatMessage, to json: inout JSONWriter) {
         json.field("role", message.role.rawValue)
         json.field("text", policy.redacted(message.text, cutTo: Self.messageBytes))
+        if let reasoning = message.reasoning, !reasoning.isEmpty {
+            json.field("reasoning", policy.redacted(reasoning, cutTo: Self.textBytes))
+        }
+        let attachments = message.attachmentTypes.map { $0.cut(toBytes: Self.nameBytes) }
+        if !attachments.isEmpty { json.field("attachments", strings: attachments) }
         if let id = message.toolCallID { json.field("tool_call_id", id.cut(toBytes: Self.nameBytes)) }
         guard !message.toolCalls.isEmpty else { return }
         json.name("tool_calls")

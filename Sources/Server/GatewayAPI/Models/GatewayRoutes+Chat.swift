@@ -3,6 +3,7 @@ import APICore
 import APISupport
 import HTTPTypes
 import JSON
+import Orchestration
 import Providers
 import Telemetry
 import Workers
@@ -28,7 +29,7 @@ extension GatewayRoutes {
         try requireEssentialParameters(of: request, options)
         let meter = try await Problem.reporting {
             try await TaskMeter(
-                call.caller, on: cluster, journal: journal, prompt: request.chat.messages, replayable: replayable,
+                call.caller, on: cluster, journal: journal, prompt: ModelPrompt(request.chat), replayable: replayable,
                 &options, costs: { router.estimatedCosts(of: request.chat, $0) })
         }
         let identity = ResponseIdentity(id: call.requestID.rawValue, created: clock().microsecondsSince1970 / 1_000_000)
@@ -101,8 +102,11 @@ extension GatewayRoutes {
     private func redacting(
         _ meter: TaskMeter?, _ request: ModelRequest, _ provider: ProviderID, _ changes: RequestChanges
     ) -> TaskMeter? {
-        guard var meter, meter.recordsResponse, changes.isRedacted else { return meter }
-        meter.prompt = router.redacted(request.chat, for: provider, asForwarded: false)?.messages ?? []
+        guard var meter, meter.recordsResponse else { return meter }
+        var shown = changes.isRedacted ? router.redacted(request.chat, for: provider, asForwarded: false) : request.chat
+        shown?.original = request.chat.original
+        let dropped = changes.isForwarded ? changes.dropped : changes.dropped + request.dropped
+        meter.prompt = shown.map { ModelPrompt($0, dropped: dropped) }
         return meter
     }
 

@@ -39,7 +39,7 @@ extension GatewayRoutes {
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)
         let meter = try await Problem.reporting {
             try await TaskMeter(
-                call.caller, on: cluster, journal: journal, prompt: [], replayable: replayable, &options,
+                call.caller, on: cluster, journal: journal, prompt: nil, replayable: replayable, &options,
                 costs: { router.estimatedCosts(of: request, $0) })
         }
         var routed: RoutedAnswer<Embeddings>

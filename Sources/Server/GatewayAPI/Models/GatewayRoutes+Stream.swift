@@ -39,7 +39,8 @@ extension GatewayRoutes {
         _ meter: TaskMeter?,
         to write: ([UInt8]) async throws -> Void
     ) async throws {
-        var response = meter?.recordsResponse == true ? ChatCompletion() : nil
+        var response = ChatCompletion()
+        let recordsResponse = meter?.recordsResponse == true
         let replayable = meter?.replayable
         var sent: [UInt8] = []
         let ending: [UInt8]
@@ -49,7 +50,10 @@ extension GatewayRoutes {
         defer { leaseWatch?.cancel() }
         do {
             while let events = try await stream.events() {
-                for event in events { response?.append(event) }
+                for event in events {
+                    if recordsResponse { response.append(event) }
+                    if case .finish(let reason) = event { response.finish = reason }
+                }
                 let text = encoder.encode(events)
                 if replayable != nil, sent.count <= ReplayableCall.responseBytes { sent += text }
                 if !text.isEmpty { try await write(text) }

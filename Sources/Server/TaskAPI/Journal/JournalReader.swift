@@ -10,7 +10,7 @@ import Telemetry
 package struct JournalReader: Sendable {
     struct Page: Sendable {
         var entries: [JournalEntry] = []
-        /// The entries that the page's entries name: supplements and messages.
+        /// The entries that the page's entries name: supplements, messages and tools.
         var attachments: [JournalEntry.Position: JournalEntry] = [:]
         var hasMore = false
         /// False if PostgreSQL could not be read, or has lost entries.
@@ -141,8 +141,10 @@ extension JournalEntry {
         case .attempt: return [position.supplement]
         case .checkpoint: return content == nil ? [position.supplement] : []
         case .modelCall:
-            let prompt = content.flatMap { RawJSON.member("prompt", of: $0) }.flatMap { JSONValue.read(Array($0)) }
-            return (prompt?.arrayValue ?? []).compactMap(\.stringValue).map(Position.init(message:))
+            return ["prompt", "tools"].flatMap { field -> [Position] in
+                let ids = content.flatMap { RawJSON.member(field, of: $0) }.flatMap { JSONValue.read(Array($0)) }
+                return (ids?.arrayValue ?? []).compactMap(\.stringValue).map(Position.init(message:))
+            }
         case .approval, .log, .resume, .gap, .toolCall, .stream, .supplement, .promptMessage, .wait, .child, .message,
             .move:
             return []

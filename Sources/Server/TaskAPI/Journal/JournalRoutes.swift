@@ -138,13 +138,14 @@ extension JournalReader.Page {
             let step = entry.step.flatMap { plan.indices.contains(Int($0)) ? plan[Int($0)].id : nil }
             json.raw(entry.document(step: step, adding: content.compactMap(\.self)))
         }
-        json.name("messages")
-        json.object { json in
-            for message in attachments.values.filter({ $0.kind == .promptMessage }).sorted(by: {
-                $0.position < $1.position
-            }) {
-                json.name(message.position.id)
-                json.raw(message.content ?? message.fields)
+        let parts = attachments.values.filter { $0.kind == .promptMessage }.sorted { $0.position < $1.position }
+        for (field, areTools) in [("messages", false), ("tools", true)] {
+            json.name(field)
+            json.object { json in
+                for part in parts where part.position.id.hasPrefix(JournalEntry.Position.toolPrefix) == areTools {
+                    json.name(part.position.id)
+                    json.raw(part.content ?? part.fields)
+                }
             }
         }
         json.field("shows_content", showsContent)

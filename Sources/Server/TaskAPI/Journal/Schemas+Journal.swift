@@ -10,16 +10,18 @@ extension Schemas {
             record([
                 "entries": list(of: reference("JournalEntry")), "next_cursor": nullable(string),
                 "messages": ["type": "object", "additionalProperties": reference("JournalMessage")],
+                "tools": ["type": "object", "additionalProperties": reference("JournalTool")],
                 "shows_content": boolean, "complete": boolean, "now": time,
             ])
         ),
         ("JournalEntry", journalEntry),
+        ("JournalTool", record(["name": string, "description": string, "parameters": anything])),
         (
             "JournalMessage",
             record(
                 ["role": string, "text": string],
                 optional: [
-                    "tool_call_id": string,
+                    "tool_call_id": string, "reasoning": string, "attachments": list(of: string),
                     "tool_calls": list(of: record(["id": string, "name": string, "arguments": string])),
                 ])
         ),
@@ -37,7 +39,8 @@ extension Schemas {
             "subject": nullable(string), "decided_by": nullable(string), "reason": nullable(string),
             "details": ["type": "object"],
             "provider": nullable(string), "tokens": record(["input": integer, "output": integer]), "cost_usd": number,
-            "changed": boolean,
+            "changed": boolean, "finish_reason": string, "cut_off": boolean,
+            "tools": list(of: string), "parameters": ["type": "object"], "dropped_parameters": list(of: string),
             "provider_attempts": list(
                 of: record(
                     ["provider": string, "outcome": string, "elapsed_ms": integer],

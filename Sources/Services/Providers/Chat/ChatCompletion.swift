@@ -41,6 +41,17 @@ public enum FinishReason: Sendable, Hashable {
     case other(String)
 
     static let missing = FinishReason.other("no finish reason")
+
+    /// The name in spans and journals.
+    public var name: String {
+        switch self {
+        case .stop: "stop"
+        case .length: "length"
+        case .contentFilter: "content_filter"
+        case .toolCalls: "tool_calls"
+        case .other: "other"
+        }
+    }
 }
 
 /// A piece of an answer that is still being written.

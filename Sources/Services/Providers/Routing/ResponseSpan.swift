@@ -21,7 +21,7 @@ final class ResponseSpan: Sendable {
         switch event {
         case .model(let name): span.updateAttributes { $0["gen_ai.response.model"] = name }
         case .finish(let reason):
-            let reasons = SpanAttribute.stringArray([Self.name(of: reason)])
+            let reasons = SpanAttribute.stringArray([reason.name])
             span.updateAttributes { $0["gen_ai.response.finish_reasons"] = reasons }
         case .usage(let usage):
             span.updateAttributes {
@@ -35,14 +35,4 @@ final class ResponseSpan: Sendable {
     }
 
     func end(failure: ProviderFailure?) { span.end(errorType: failure?.kind) }
-
-    private static func name(of reason: FinishReason) -> String {
-        switch reason {
-        case .stop: "stop"
-        case .length: "length"
-        case .contentFilter: "content_filter"
-        case .toolCalls: "tool_calls"
-        case .other: "other"
-        }
-    }
 }

@@ -11,7 +11,7 @@ public struct JournalEntry: Sendable, Equatable {
         case stream, move
         /// Content that did not go through the Raft log, for the entry at the same time whose ID it extends.
         case supplement
-        /// A message that the prompts of model calls name.
+        /// A message or a tool that model calls name.
         case promptMessage = "prompt_message"
 
         /// The kinds that are entries of their own.
@@ -30,6 +30,9 @@ public struct JournalEntry: Sendable, Equatable {
         }
 
         public init(message id: String) { self.init(WallTime(microsecondsSince1970: 0), id: id) }
+
+        /// The start of a tool's ID, which distinguishes it from a message.
+        public static let toolPrefix = "tool."
 
         public var supplement: Position { Position(startedAt, id: id + "+") }
 
