@@ -14,7 +14,7 @@ export function parseExact(text: string): unknown {
 
 /** Escapes the characters that are invisible or reorder text, so that a reviewer sees what a program would read. */
 export function revealed(text: string): string {
-  return text.replace(/[\p{Cf}\p{Default_Ignorable_Code_Point}]/gu, (character) =>
+  return text.replace(/[\p{Cf}\p{Default_Ignorable_Code_Point}]|(?!\t|\r?\n)\p{Cc}/gu, (character) =>
     character
       .split("")
       .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)

@@ -106,7 +106,7 @@ def test_search_counts_and_bulk_actions(page, cluster):
     page.get_by_label("Search").fill("batch")
     rows = page.locator("tbody tr")
     expect(rows).to_have_count(3)
-    page.get_by_role("link", name="Pending 3").click()
+    page.get_by_role("link", name="Pending or waiting 3").click()
     assert page.url.endswith("/ui/tasks?q=batch&status=pending")
 
     page.get_by_label("Select all").check()

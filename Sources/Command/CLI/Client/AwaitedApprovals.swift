@@ -37,8 +37,7 @@ final class AwaitedApprovals: Sendable {
     }
 
     /// What to do for each step that awaits approval, or else what the task waits for.
-    func sentences() async -> [String] {
-        let progress = await progress()
+    func sentences(in progress: JSONValue?) -> [String] {
         let approvals = sentences(in: progress, onlyNew: false)
         return approvals.isEmpty ? Self.reason(in: progress).map { [$0] } ?? [] : approvals
     }
@@ -63,7 +62,8 @@ final class AwaitedApprovals: Sendable {
                 let key = request.map { "\(name) \($0) \(TaskPrinting.plain(approval["asked_at"]))" } ?? name
                 let isNew = named.withLock { $0.insert(key).inserted }
                 guard isNew || !onlyNew else { continue }
-                lines.append(Self.intention(name, step, approval) + sentence(name, request: request))
+                let expiry = approval["expires_at"]?.stringValue.map { "the request expires at \($0)\n" } ?? ""
+                lines.append(Self.intention(name, step, approval) + expiry + sentence(name, request: request))
             }
         }
         return lines
@@ -71,22 +71,35 @@ final class AwaitedApprovals: Sendable {
 
     /// A line that says what the step is to do, where its plan says more than the task.
     private static func intention(_ name: String, _ step: JSONValue, _ approval: JSONValue) -> String {
-        guard let parameters = approval["parameters"], parameters != .null,
-            let json = try? AgentJSON.encode(parameters)
-        else { return "" }
+        guard let parameters = approval["parameters"], parameters != .null else { return "" }
         if approval["request"] == "propose_patch", var details = parameters.objectValue,
             let patch = details.removeValue(forKey: "patch")?.stringValue
         {
             let rest = String(decoding: JSONValue(members: details).written(), as: UTF8.self)
             return "step \(name) requests: \(TaskPrinting.plain(approval["subject"])), with \(rest)\n\(patch)\n"
         }
-        let text = String(decoding: json, as: UTF8.self)
+        let text = Self.text(of: parameters)
         let shown = text.cut(toBytes: intentionBytes)
         let isRequest = approval["request"]?.stringValue != nil
         let action =
             isRequest
             ? "requests: \(TaskPrinting.plain(approval["subject"]))," : "will run \(TaskPrinting.plain(step["agent"]))"
         return "step \(name) \(action) with \(shown)\(shown == text ? "" : "…")\n"
+    }
+
+    /// JSON, followed by each text of several lines. Those are quoted, so that they cannot pass for the command's output.
+    private static func text(of parameters: JSONValue) -> String {
+        var members = parameters.objectValue ?? [:]
+        var lines: [String] = []
+        for name in members.keys.sorted() where !name.contains(where: \.isNewline) {
+            guard let draft = members[name]?.stringValue, draft.contains(where: \.isNewline) else { continue }
+            members[name] = nil
+            lines.append("  \(name):")
+            lines += draft.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map { "  | \($0)" }
+        }
+        let json = (try? AgentJSON.encode(lines.isEmpty ? parameters : JSONValue(members: members))) ?? []
+        let rest = members.isEmpty && !lines.isEmpty ? "" : String(decoding: json, as: UTF8.self)
+        return ([rest] + lines).joined(separator: "\n")
     }
 
     func take(_ event: JSONValue) {

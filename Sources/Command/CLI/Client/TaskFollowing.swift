@@ -36,7 +36,7 @@ struct TaskFollowing {
         Terminal.progress("")
         let last = try await isInTime ? end() : client.request(.get, path).body
         if Self.hasEnded(last) { return last }
-        let waiting = await approvals.sentences()
+        let waiting = approvals.sentences(in: await approvals.progress())
         let status = last["status"]?.stringValue ?? "running"
         let lines = ["the task is still \(status); follow it with: amas task watch \(taskID)"] + waiting
         throw CommandFailure(code: .timeout, message: lines.joined(separator: "\n"))

@@ -37,16 +37,44 @@ enum TaskPrinting {
         guard format == .table else { return printJSON(page) }
         let tasks = page["tasks"]?.arrayValue ?? []
         var header = ["TASK", "STATUS", "TYPE", "PRIORITY", "CREATED", "TITLE"]
+        let showsTags = tasks.contains { !plain($0["tags"]).isEmpty }
+        let showsParents = tasks.contains { !plain($0["parent_id"]).isEmpty }
+        if showsTags { header.append("TAGS") }
+        if showsParents { header.append("PARENT") }
         if showsErrors { header.append("ERROR") }
         let rows = tasks.map { task -> [String] in
-            let cells = ["task_id", "status", "task_type", "priority", "created_at", "title"].map { plain(task[$0]) }
-            let error = words(ofFailure: task["error_details"]).prefix(listedErrorCharacters)
-            return showsErrors ? cells + [String(error)] : cells
+            var cells = [plain(task["task_id"]), status(of: task)]
+            cells += ["task_type", "priority", "created_at", "title"].map { plain(task[$0]) }
+            if showsTags { cells.append(plain(task["tags"])) }
+            if showsParents { cells.append(plain(task["parent_title"] ?? task["parent_id"])) }
+            if showsErrors { cells.append(listedError(of: task)) }
+            return cells
         }
         Terminal.output(Terminal.table([header] + rows))
         guard let total = page["total"]?.integerValue, total > tasks.count else { return }
         let next = page["next_cursor"]?.stringValue.map { "; next page: --cursor '\($0)'" } ?? ""
         Terminal.error("\(tasks.count) of \(total)\(next)")
+    }
+
+    /// The API also calls a task pending that has started and is suspended.
+    static func status(of task: JSONValue) -> String {
+        let isSuspended = ["message", "children", "delay"].contains(plain(task["waiting"]?["reason"]))
+        return task["status"] == "pending" && isSuspended ? "waiting" : plain(task["status"])
+    }
+
+    static func listedError(of task: JSONValue) -> String {
+        String(words(ofFailure: task["error_details"]).prefix(listedErrorCharacters))
+    }
+
+    /// - Parameter costs: a task's `execution_metadata`, or an element of a list of children.
+    static func costWithChildren(_ costs: JSONValue?) -> String {
+        dollars((costs?["cost_usd"]?.numberValue ?? 0) + (costs?["children_cost_usd"]?.numberValue ?? 0))
+    }
+
+    /// Rounds a sum to millionths.
+    static func dollars(_ amount: Double) -> String {
+        let rounded = (amount * 1e6).rounded() / 1e6
+        return rounded == 0 ? "0" : plain(.number(rounded))
     }
 
     static func printJSON(_ value: JSONValue) { Terminal.output(json(value)) }
@@ -111,17 +139,30 @@ enum TaskPrinting {
         }
     }
 
+    private static func costRows(_ metadata: JSONValue?) -> [[String]] {
+        let own = metadata?["cost_usd"]?.numberValue ?? 0
+        guard let children = metadata?["children"]?.integerValue, children > 0 else {
+            return own > 0 ? [["cost", "\(dollars(own)) USD"]] : []
+        }
+        return [
+            ["children", "\(children)"],
+            ["cost", "\(costWithChildren(metadata)) USD with its children, \(dollars(own)) USD without"],
+        ]
+    }
+
     private static func text(_ task: JSONValue) -> String {
         let names = [
             ("task", "task_id"), ("title", "title"), ("type", "task_type"), ("target", "target"), ("status", "status"),
             ("agents", "assigned_agents"), ("created", "created_at"), ("duration", "duration_seconds"),
-            ("quality", "quality_score"), ("summary", "summary"),
+            ("quality", "quality_score"), ("summary", "summary"), ("tags", "tags"), ("parent", "parent_id"),
         ]
-        var rows = names.map { label, field in
+        var rows = names.map { label, field -> [String] in
+            if field == "status" { return [label, status(of: task)] }
             let seconds = field.hasSuffix("_seconds") ? task[field]?.numberValue : nil
             return [label, seconds.map(Outline.duration) ?? plain(task[field])]
         }.filter { !$0[1].isEmpty }
         if let version = task["execution_metadata"]?["version"]?.stringValue { rows.append(["version", version]) }
+        rows += costRows(task["execution_metadata"])
         let failure = words(ofFailure: task["error_details"])
         if !failure.isEmpty { rows.append(["error", failure]) }
         let artifacts = TaskArtifacts(task).documents.map(\.name).joined(separator: ", ")

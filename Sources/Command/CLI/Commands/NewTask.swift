@@ -20,6 +20,8 @@ struct NewTask: ParsableArguments {
     @Option(name: .long, help: "Tasks with the same key run one at a time, or up to --concurrency-limit.")
     var concurrencyKey: String?
     @OptionGroup var team: TeamOption
+    @Option(name: .long, help: "A tag by which the task can be found, such as customer:42. Can be repeated.")
+    var tag: [String] = []
     @Option(name: .long, help: "How many tasks with the concurrency key run at once.")
     var concurrencyLimit: Int64?
     @Option(name: .long, help: "Agent to run. Can be repeated (default: selected automatically).")
@@ -77,6 +79,7 @@ struct NewTask: ParsableArguments {
         let parameters = object.merging(values) { $1 }
         if !parameters.isEmpty { members["parameters"] = JSONValue(members: parameters) }
         team.add(to: &members)
+        if !tag.isEmpty { members["tags"] = .array(tag.map(JSONValue.string)) }
         members["concurrency_key"] = concurrencyKey.map(JSONValue.string)
         members["concurrency_limit"] = concurrencyLimit.map(JSONValue.integer)
         if !agent.isEmpty { members["agents"] = .array(agent.map(JSONValue.string)) }

@@ -6,8 +6,8 @@ import Node
 extension TaskCommand {
     struct Children: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print the descendants of a task as a tree, with their cost.",
-            discussion: "With -o json, it prints only the task's own children.")
+            abstract: "Print the descendants of a task as a tree, with their cost and errors.",
+            discussion: "A cost includes the descendants. With -o json, it prints only the task's own children.")
         @OptionGroup var options: ClientOptions
         @Argument(help: "Task ID.") var id: String
 
@@ -16,7 +16,7 @@ extension TaskCommand {
             guard options.output == .table else { return TaskPrinting.printJSON(try await children(of: id, client)) }
             let rows = try await rows(under: id, indent: "", client)
             guard !rows.isEmpty else { return Terminal.output("\(id) has no children") }
-            Terminal.output(Terminal.table([["ID", "STATUS", "TYPE", "COST_USD", "TITLE"]] + rows))
+            Terminal.output(Terminal.table([["ID", "STATUS", "TYPE", "COST_USD", "TITLE", "ERROR"]] + rows))
         }
 
         private func children(of parent: String, _ client: ClusterClient) async throws(CommandFailure) -> JSONValue {
@@ -29,8 +29,12 @@ extension TaskCommand {
             var table: [[String]] = []
             for child in try await children(of: parent, client)["children"]?.arrayValue ?? [] {
                 let id = TaskPrinting.plain(child["task_id"])
-                table.append(
-                    [indent + id] + ["status", "task_type", "cost_usd", "title"].map { TaskPrinting.plain(child[$0]) })
+                let error = TaskPrinting.listedError(of: child)
+                let cells = [
+                    indent + id, TaskPrinting.status(of: child), TaskPrinting.plain(child["task_type"]),
+                    TaskPrinting.costWithChildren(child), TaskPrinting.plain(child["title"]),
+                ]
+                table.append(error.isEmpty ? cells : cells + [error])
                 if child["children"]?.integerValue != 0 {
                     table += try await rows(under: id, indent: indent + "  ", client)
                 }

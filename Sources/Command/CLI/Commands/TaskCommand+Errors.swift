@@ -13,6 +13,8 @@ extension TaskCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var failures: FailureOptions
         @Option(help: "Only tasks of this type.") var type: String?
+        @Option(help: "Only tasks with this tag. Can be repeated; a task must have all.") var tag: [String] = []
+        @Option(help: ArgumentHelp("Only the children of this task.", valueName: "id")) var parent: String?
         @Option(help: "Maximum number of groups (1 to 1000).") var limit = 20
 
         private static let patternCharacters = 120
@@ -24,6 +26,8 @@ extension TaskCommand {
         func run() async throws {
             var query = "?limit=\(limit)\(failures.query)"
             if let type { query += "&task_type=\(type.percentEncoded)" }
+            if !tag.isEmpty { query += "&tag=\(tag.joined(separator: ",").percentEncoded)" }
+            if let parent { query += "&parent_id=\(parent.percentEncoded)" }
             let body = try await options.client().request(.get, "/api/v1/error-groups" + query).body
             guard options.output == .table else { return TaskPrinting.printJSON(body) }
             let rows = (body["groups"]?.arrayValue ?? []).map { Self.row($0) }

@@ -36,6 +36,7 @@ extension TaskCommand {
                 task: task, executions: executions["executions"]?.arrayValue ?? [],
                 events: events?["events"]?.arrayValue ?? [], journal: journal, showsAll: full)
             Terminal.output(timeline.text)
+            await TaskReport(task: task, client: client).printFailedChildren()
             if let hint = TaskPrinting.divergenceHint(task) { notes.append("\n\(hint)") }
             for note in notes { Terminal.error(note) }
         }

@@ -19,8 +19,12 @@ extension TaskCommand {
         var workerVersion: String?
         @Option(help: ArgumentHelp("Only tasks that this user created.", valueName: "user")) var createdBy: String?
         @Option(help: "Only tasks with this priority.") var priority: Int?
-        @Option(help: ArgumentHelp("Only tasks with these words in their title or description.", valueName: "words"))
+        @Option(
+            help: ArgumentHelp("Only tasks with these words in the title, description or tags.", valueName: "words"))
         var search: String?
+        @Option(help: "Only tasks with this tag. Can be repeated; a task must have all.") var tag: [String] = []
+        @Option(help: ArgumentHelp("Only the children of this task.", valueName: "id")) var parent: String?
+        @Flag(help: "Leave out the tasks that another task has started.") var noChildren = false
         @Option(help: ArgumentHelp("Only tasks created at this time or later.", valueName: "time"))
         var createdAfter: String?
         @Option(help: ArgumentHelp("Only tasks created before this time.", valueName: "time"))
@@ -33,13 +37,15 @@ extension TaskCommand {
 
         func validate() throws {
             guard (1...1000).contains(limit) else { throw ValidationError("--limit must be from 1 to 1000") }
+            if noChildren, parent != nil { throw ValidationError("use either --parent or --no-children") }
         }
 
         func run() async throws {
             let filters: [(name: String, value: String?)] = [
                 ("status", status), ("task_type", type), ("team", team), ("agent", agent), ("created_by", createdBy),
                 ("priority", priority.map(String.init)), ("q", search), ("cursor", cursor),
-                ("queue", queue), ("version", workerVersion),
+                ("queue", queue), ("version", workerVersion), ("parent_id", parent),
+                ("tag", tag.isEmpty ? nil : tag.joined(separator: ",")), ("children", noChildren ? "false" : nil),
                 ("created_after", try Self.time(createdAfter, "--created-after")),
                 ("created_before", try Self.time(createdBefore, "--created-before")),
                 ("failed_before", try Self.time(failedBefore, "--failed-before")),

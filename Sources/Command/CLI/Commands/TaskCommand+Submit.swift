@@ -78,7 +78,7 @@ extension TaskCommand {
             }
             Terminal.error("submitted \(id)")
             let ended = try await TaskFollowing(client: client, taskID: id).run()
-            TaskPrinting.print(ended, options.output)
+            await TaskReport(task: ended, client: client).print(options.output)
             try TaskPrinting.checkSuccess(ended)
         }
     }

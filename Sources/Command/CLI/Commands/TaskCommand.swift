@@ -44,12 +44,7 @@ struct TaskCommand: ParsableCommand {
         func run() async throws {
             let client = try options.client()
             let task = try await client.request(.get, "/api/v1/tasks/\(id.percentEncoded)").body
-            TaskPrinting.print(task, options.output)
-            if options.output == .table, task["completed_at"]?.stringValue == nil {
-                for sentence in await AwaitedApprovals(client: client, taskID: id).sentences() {
-                    Terminal.output("\n\(sentence)")
-                }
-            }
+            await TaskReport(task: task, client: client).print(options.output)
             guard let artifacts else { return }
             for path in try TaskArtifacts(task).write(to: artifacts) { Terminal.error("wrote \(path)") }
         }
@@ -67,10 +62,10 @@ struct TaskCommand: ParsableCommand {
         @Argument(help: "Task ID.") var id: String
 
         func run() async throws {
-            let following = TaskFollowing(
-                client: try options.client(), taskID: id, printsEvents: options.output == .json)
+            let client = try options.client()
+            let following = TaskFollowing(client: client, taskID: id, printsEvents: options.output == .json)
             let task = try await following.run()
-            TaskPrinting.print(task, options.output)
+            await TaskReport(task: task, client: client).print(options.output)
             try TaskPrinting.checkSuccess(task)
         }
     }

@@ -68,6 +68,7 @@ struct UsageCommand: ParsableCommand {
             printTable(
                 (report["groups"]?.arrayValue ?? []) + [JSONValue(members: total)],
                 [groupBy, "calls", "failed_calls", "input_tokens", "cached_input_tokens", "output_tokens", "cost_usd"])
+            if report["scope"] == "own" { Terminal.error("note: these are only your and your teams' calls") }
             if let calls = total["estimated_calls"]?.integerValue, calls > 0 {
                 let cost = digits(total["estimated_cost_usd"]?.numberValue ?? 0)
                 Terminal.error("note: the cost of \(calls) of these calls, \(cost) USD, is an estimate")

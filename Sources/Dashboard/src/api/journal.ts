@@ -6,12 +6,14 @@ import { type Resource, useResource } from "./useResource";
 
 export type Entry = Schemas["JournalEntry"];
 export type Message = Schemas["JournalMessage"];
+export type Tool = Schemas["JournalTool"];
 type Query = NonNullable<Operations["GET /api/v1/tasks/{task_id}/journal"]["options"]["query"]>;
 
 export interface Journal {
   /** In the order of their start. */
   entries: Entry[];
   messages: Record<string, Message>;
+  tools: Record<string, Tool>;
   showsContent: boolean;
   isComplete: boolean;
   /** The node's time at the start of the read. */
@@ -39,6 +41,7 @@ async function readPages(task_id: string, query: Query): Promise<Journal> {
   return {
     entries: pages.flatMap((page) => page.entries),
     messages: Object.assign({}, ...pages.map((page) => page.messages)),
+    tools: Object.assign({}, ...pages.map((page) => page.tools)),
     showsContent: pages.every((page) => page.shows_content),
     isComplete: pages.every((page) => page.complete),
     now: pages[0]?.now ?? "",
@@ -62,7 +65,12 @@ function merged(journal: Journal, more: Journal): Journal {
   const places = new Map(journal.entries.map((entry, place) => [entry.id, place]));
   const place = (entry: Entry): number => places.get(entry.id) ?? places.size;
   entries.sort((a, b) => Date.parse(a.started_at) - Date.parse(b.started_at) || place(a) - place(b));
-  return { ...journal, entries, messages: { ...journal.messages, ...more.messages } };
+  return {
+    ...journal,
+    entries,
+    messages: { ...journal.messages, ...more.messages },
+    tools: { ...journal.tools, ...more.tools },
+  };
 }
 
 /** Of a very long journal, this reads the start, all attempts and decisions, and the end. */

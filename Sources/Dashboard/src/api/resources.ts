@@ -14,6 +14,11 @@ export function isFinished(status: Task["status"]): boolean {
   return status === "completed" || status === "failed" || status === "cancelled";
 }
 
+/** Takes a task's `execution_metadata`, or an element of a list of children. */
+export function costWithChildren(costs: { cost_usd: number; children_cost_usd: number }): number {
+  return costs.cost_usd + costs.children_cost_usd;
+}
+
 /** A step without a node ran on a worker, unless it ended without running. */
 export function isOnWorker({ node, started_at, completed_at }: Execution): boolean {
   return !node && !!started_at && started_at !== completed_at;
@@ -41,7 +46,7 @@ export function useTaskPermission(): (
 }
 
 const failureTexts: Record<string, string> = {
-  agents_failed: "No step completed",
+  agents_failed: "Agent error",
   deadline: "The task missed its deadline",
   max_attempts: "The task used all its attempts",
   poison: "Nodes crashed while running the task",

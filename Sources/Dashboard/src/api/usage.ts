@@ -43,6 +43,11 @@ export function useUsage(range: Range, query: UsageQuery): Resource<UsageReport>
   );
 }
 
+/** Whose calls a report covers. It belongs beside the report's figures wherever others cover more or fewer. */
+export function scopeNote(report: UsageReport | undefined): string {
+  return report?.scope === "own" ? "only your and your teams' calls" : "all calls, also outside tasks";
+}
+
 /** Undefined without a report, and zero for a group without calls. */
 export function amountOf(
   report: UsageReport | undefined,

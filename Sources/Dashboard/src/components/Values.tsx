@@ -9,6 +9,32 @@ export function Badge({ status, label }: { status: string; label?: string }): Re
   return <span className={`badge ${toneOf(status)}`}>{label ?? words(status)}</span>;
 }
 
+const suspensionLabels: Partial<Record<Schemas["Waiting"]["reason"], string>> = {
+  message: "waiting for a message",
+  children: "waiting for children",
+  delay: "sleeping",
+};
+
+/** The status of a task or a step. The API also calls one pending that has started and is suspended. */
+export function TaskBadge({ status, waiting }: { status: string; waiting?: Schemas["Waiting"] | null }): ReactElement {
+  return (
+    <Badge status={status} label={status === "pending" && waiting ? suspensionLabels[waiting.reason] : undefined} />
+  );
+}
+
+export function Tags({ tags = [] }: { tags?: string[] }): ReactElement | null {
+  if (tags.length === 0) return null;
+  return (
+    <span className="tags">
+      {tags.map((tag) => (
+        <Link key={tag} to={`/tasks?tag=${encodeURIComponent(tag)}`} title="Tasks with this tag">
+          {tag}
+        </Link>
+      ))}
+    </span>
+  );
+}
+
 const clock = new Store(0);
 setInterval(() => clock.set(Date.now()), 1000);
 

@@ -77,6 +77,7 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     ];
   });
   parameters.unshift(...Object.entries(freeParameters(agent, draft) ?? {}));
+  const tags = [...new Set(draft.tags?.match(/[^\s,]+/g))];
   const concurrencyKey = draft.concurrency_key?.trim() || undefined;
   const id = agent.agent_id;
   const selection = selectionOf(agent, draft);
@@ -103,6 +104,7 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     budget_usd: number("budget_usd"),
     on_budget: draft.on_budget && draft.budget_usd ? "approval" : undefined,
     team: draft.team?.trim() || undefined,
+    tags: tags.length ? tags : undefined,
     concurrency_key: concurrencyKey,
     concurrency_limit: concurrencyKey ? number("concurrency_limit") : undefined,
     auto_execute: draft.hold ? false : undefined,
@@ -309,6 +311,12 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
                 "Team",
                 <input {...bind("team")} spellCheck={false} autoCapitalize="none" />,
                 "Empty: your team, if you have exactly one.",
+              )}
+              {field(
+                "tags",
+                "Tags",
+                <input {...bind("tags")} spellCheck={false} autoCapitalize="none" />,
+                "Separated by commas, such as customer:42, beta.",
               )}
               {field(
                 "concurrency_key",

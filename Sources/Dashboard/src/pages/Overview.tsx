@@ -3,7 +3,7 @@ import { api, read } from "../api/client";
 import { outcomeText } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
-import { bucketsOf, type Range, rangeStart, ranges, type UsageReport, useUsage } from "../api/usage";
+import { bucketsOf, type Range, rangeStart, ranges, scopeNote, type UsageReport, useUsage } from "../api/usage";
 import { type Resource, useResource } from "../api/useResource";
 import { Chart } from "../components/Chart";
 import { Empty, Loaded } from "../components/Feedback";
@@ -45,13 +45,14 @@ export function Overview(): ReactElement {
         <FirstTask />
       ) : (
         <>
-          <Headline totals={figures.data?.totals} usage={usage.data?.totals} counts={counts} range={range} />
+          <Headline totals={figures.data?.totals} usage={usage.data} counts={counts} range={range} />
           {may("analytics:read") && <Charts figures={figures} usage={usage} range={range} />}
         </>
       )}
       <div className="columns">
         <Card
           title="Recent failures"
+          note="The latest, whatever the time range"
           actions={
             <>
               <Link to="/errors">By error</Link>
@@ -119,7 +120,7 @@ function Headline({
   range,
 }: {
   totals?: Figures["totals"];
-  usage?: UsageReport["totals"];
+  usage?: UsageReport;
   counts?: Record<string, number>;
   range: Range;
 }): ReactElement {
@@ -130,22 +131,27 @@ function Headline({
       <Stat
         label="Success rate"
         value={percent(totals?.success_rate)}
-        note={totals && `${count(totals.statuses.failed)} failed`}
+        note={totals && `${count(totals.statuses.completed)} completed, ${count(totals.statuses.failed)} failed`}
       />
       <Stat
         label="Median duration"
         value={duration(totals?.duration_seconds.p50)}
-        note={totals && `p95 ${duration(totals.duration_seconds.p95)}`}
+        note={totals && `of the completed; p95 ${duration(totals.duration_seconds.p95)}`}
       />
       <Stat
-        label="Model spend"
-        value={dollars(usage?.cost_usd)}
-        note={usage && `${count(usage.input_tokens + usage.output_tokens)} tokens`}
+        label="Cost of these tasks"
+        value={dollars(totals?.cost_usd)}
+        note={totals && `${count(totals.tokens.input + totals.tokens.output)} tokens`}
       />
       <Stat
-        label="Queue"
+        label={usage?.scope === "own" ? "Your model spend" : "Model spend"}
+        value={dollars(usage?.totals.cost_usd)}
+        note={usage && scopeNote(usage)}
+      />
+      <Stat
+        label="Waiting now"
         value={counts ? <Link to="/tasks?status=pending">{count(counts.pending)}</Link> : none}
-        note={`queued or held; ${count(running)} running, ${count(counts?.waiting_approval)} to approve`}
+        note={`of any age; ${count(running)} running, ${count(counts?.waiting_approval)} to approve`}
       />
     </Stats>
   );

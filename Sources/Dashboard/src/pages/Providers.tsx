@@ -2,7 +2,7 @@ import type { ReactElement } from "react";
 import { api, read } from "../api/client";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
-import { amountOf, thirtyDays, useUsage } from "../api/usage";
+import { amountOf, scopeNote, thirtyDays, useUsage } from "../api/usage";
 import { useResource } from "../api/useResource";
 import { ActionButton, DialogButton } from "../components/Dialog";
 import { Loaded } from "../components/Feedback";
@@ -32,7 +32,7 @@ export function Providers(): ReactElement {
             <>
               <Card
                 title="Fallback chain"
-                note={`Strategy: ${words(strategy)}. Calls and spend are the last 30 days of the Usage page; errors and latency are the running nodes' own counts.`}
+                note={`Strategy: ${words(strategy)}. Calls and spend are the last 30 days of the Usage page (${scopeNote(usage)}); errors and latency are the running nodes' own counts, for all users.`}
               >
                 <Table
                   label="Fallback chain"

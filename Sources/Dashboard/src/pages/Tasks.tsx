@@ -1,6 +1,6 @@
 import { type ReactElement, useState } from "react";
 import { read } from "../api/client";
-import { isFinished, outcomeText, type Task, useAgents, useTaskPermission } from "../api/resources";
+import { costWithChildren, isFinished, outcomeText, type Task, useAgents, useTaskPermission } from "../api/resources";
 import { useAccount } from "../api/session";
 import { useResource } from "../api/useResource";
 import { Loaded, Notice } from "../components/Feedback";
@@ -8,9 +8,9 @@ import { Field } from "../components/Form";
 import { Page } from "../components/Layout";
 import { Pager, Table } from "../components/Table";
 import { TextFilter } from "../components/TextFilter";
-import { Badge, TaskLink, Time, WaitingReason } from "../components/Values";
+import { Tags, TaskBadge, TaskLink, Time, WaitingReason } from "../components/Values";
 import { count, dateTime, dollars, duration, none, sum, words } from "../format";
-import { Link, navigate, useLocation, withQuery } from "../router";
+import { Link, navigate, taskPath, useLocation, withQuery } from "../router";
 import { type Bulk, BulkDialog, bulkLabel, failedTasks } from "./BulkDialog";
 
 const statuses: Array<Task["status"]> = [
@@ -24,10 +24,10 @@ const statuses: Array<Task["status"]> = [
   "cancelled",
 ];
 /** The page's query parameters have the API's names. */
-const controlNames = ["q", "status", "task_type", "created_by", "error", "created_after", "version"];
+const controlNames = ["q", "status", "task_type", "created_by", "error", "created_after", "version", "tag", "children"];
 const timeNames = ["created_after", "created_before", "failed_after", "failed_before"];
 const failureNames = ["error", "error_group", "failed_after", "failed_before"];
-const filterNames = [...controlNames, ...timeNames, "agent", "priority", "error_group", "queue"];
+const filterNames = [...controlNames, ...timeNames, "agent", "priority", "error_group", "queue", "parent_id"];
 const ages = { "The last hour": 1, "The last 24 hours": 24, "The last 7 days": 7 * 24, "The last 30 days": 30 * 24 };
 
 export function Tasks(): ReactElement {
@@ -81,7 +81,7 @@ export function Tasks(): ReactElement {
               to={withQuery({ status, cursor: "" })}
               aria-current={status === filters.status ? "page" : undefined}
             >
-              {words(status ?? "all")}{" "}
+              {status === "pending" ? "pending or waiting" : words(status ?? "all")}{" "}
               <span className="count">
                 {count(counts && (status ? counts[status] : sum(Object.values(counts), Number)))}
               </span>
@@ -121,7 +121,7 @@ function Filters({ filters }: { filters: Record<string, string> }): ReactElement
   const others = Object.entries(filters).filter(([name]) => !controlNames.includes(name));
   return (
     <div className="filters">
-      <TextFilter name="q" label="Search" placeholder="Title, description or task ID" />
+      <TextFilter name="q" label="Search" placeholder="Title, description, tag or task ID" />
       <Field label="Type">
         <select
           value={filters.task_type ?? ""}
@@ -157,6 +157,17 @@ function Filters({ filters }: { filters: Record<string, string> }): ReactElement
       <TextFilter name="created_by" label="Created by" placeholder="Anyone" />
       <TextFilter name="error" label="Error contains" placeholder="Any text" />
       <TextFilter name="version" label="Version" placeholder="Any" />
+      <TextFilter name="tag" label="Tag" placeholder="Any" />
+      {!filters.parent_id && (
+        <label className="check">
+          <input
+            type="checkbox"
+            checked={filters.children === "false"}
+            onChange={({ target }) => navigate(withQuery({ children: target.checked ? "false" : "", cursor: "" }))}
+          />
+          Hide children
+        </label>
+      )}
       {others.map(([name, value]) => (
         <Link key={name} className="button" to={withQuery({ [name]: "", cursor: "" })} title="Remove this filter">
           {words(name)}: {timeNames.includes(name) && Date.parse(value) ? dateTime(value) : value} ×
@@ -234,10 +245,16 @@ function TaskTable({ tasks: latest, listsFailures, empty }: TaskTableProps): Rea
                 <span className="muted small clamp">
                   {task.waiting ? <WaitingReason waiting={task.waiting} /> : outcomeText(task)}
                 </span>
+                {task.parent_id && (
+                  <span className="muted small clamp">
+                    Child of <Link to={taskPath(task.parent_id)}>{task.parent_title ?? task.parent_id}</Link>
+                  </span>
+                )}
+                <Tags tags={task.tags} />
               </>
             ),
           },
-          { header: "Status", cell: (task) => <Badge status={task.status} /> },
+          { header: "Status", cell: (task) => <TaskBadge status={task.status} waiting={task.waiting} /> },
           { header: "Type", cell: (task) => task.task_type },
           tasks.some((task) => task.execution_metadata.version) && {
             header: "Version",
@@ -246,7 +263,7 @@ function TaskTable({ tasks: latest, listsFailures, empty }: TaskTableProps): Rea
           { header: "Node", cell: (task) => task.execution_metadata.node ?? none },
           { header: "By", cell: (task) => task.created_by },
           { header: "Duration", kind: "number", cell: (task) => duration(task.duration_seconds) },
-          { header: "Cost", kind: "number", cell: (task) => dollars(task.execution_metadata.cost_usd || null) },
+          { header: "Cost", kind: "number", cell: (task) => <Cost task={task} /> },
           listsFailures
             ? { header: "Failed", kind: "number", cell: (task) => <Time value={task.completed_at} /> }
             : { header: "Created", kind: "number", cell: (task) => <Time value={task.created_at} /> },
@@ -254,6 +271,15 @@ function TaskTable({ tasks: latest, listsFailures, empty }: TaskTableProps): Rea
       />
       {selection && <BulkActions tasks={selected} onDone={() => select([])} />}
     </div>
+  );
+}
+
+function Cost({ task: { execution_metadata: run } }: { task: Task }): ReactElement {
+  return (
+    <>
+      {dollars(costWithChildren(run) || null)}
+      {run.children_cost_usd > 0 && <span className="muted small block">with children</span>}
+    </>
   );
 }
 

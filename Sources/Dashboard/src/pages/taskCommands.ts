@@ -46,6 +46,7 @@ export function amasCommand(task: NewTask, url: string, isUntyped = false): stri
     ["budget-usd", task.budget_usd],
     ["on-budget", task.on_budget],
     ["team", task.team ?? undefined],
+    ...(task.tags ?? []).map((tag): [string, string] => ["tag", tag]),
     ["concurrency-key", task.concurrency_key],
     ["concurrency-limit", task.concurrency_limit],
   ];

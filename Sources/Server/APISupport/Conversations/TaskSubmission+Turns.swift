@@ -18,7 +18,7 @@ extension TaskSubmission {
 
     /// The fields that a rule or a child may set besides the value. None of them grants an upload, a secret or a URL.
     static let senderFields = [
-        "public", "title", "priority", "deadline_seconds", "on_deadline", "max_attempts", "budget_usd",
+        "public", "title", "priority", "deadline_seconds", "on_deadline", "max_attempts", "budget_usd", "tags",
     ]
 
     package static let busyPolicies: [String: IfBusyCode] = [

@@ -12,7 +12,7 @@ import Telemetry
 package struct ChildSubmission: Sendable {
     package static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "deadline_seconds", "max_attempts",
-        "budget_usd", "secret", "concurrency_key", "concurrency_limit", "on_deadline",
+        "budget_usd", "secret", "concurrency_key", "concurrency_limit", "on_deadline", "tags",
     ]
 
     package static let reportFields = ["value"] + TaskSubmission.senderFields

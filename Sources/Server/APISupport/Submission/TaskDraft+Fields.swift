@@ -22,6 +22,7 @@ extension TaskDraft {
         case "secret": spec.secret = identifier(field, value)
         case "baseline_task_id": spec.baselineTaskID = identifier(field, value)
         case "callback_url", "callback_secret", "run_at": takeAutomation(field, value)
+        case "tags": tags(value)
         case "plan": plan = value
         case "team": team = value
         case "depends_on": dependencies(value)
@@ -136,6 +137,14 @@ extension TaskDraft {
             return refuse("target", "must be 1 to \(limits.targetBytes) bytes long")
         }
         spec.target = text
+    }
+
+    private mutating func tags(_ value: JSONNode) {
+        guard let tags = strings("tags", value, limit: TaskTags.maximumCount) else { return }
+        if let place = tags.firstIndex(where: { !TaskTags.isValid($0) }) {
+            return refuse("tags", "tag \(place + 1) must be \(TaskTags.expectation)")
+        }
+        spec.tags = tags
     }
 
     private mutating func priority(_ value: JSONNode) {

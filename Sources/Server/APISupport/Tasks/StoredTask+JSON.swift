@@ -76,6 +76,7 @@ extension StoredTask {
             json.field("team", team.isEmpty ? nil : team)
             json.field("assignee", assignee.isEmpty ? nil : assignee)
             json.field("parent_id", execution.parentID)
+            json.field("tags", strings: tags)
             json.field("revision", revision.rawValue)
             more(&json)
         }

@@ -72,6 +72,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
         let report = [
             "group_by": Schemas.word(UsageGrouping.all.map(\.name)), "totals": Schemas.reference("UsageGroup"),
             "groups": Schemas.list(of: Schemas.reference("UsageGroup")), "complete": Schemas.boolean,
+            "scope": Schemas.word(["all", "own"]),
         ]
         let page = [
             "calls": Schemas.list(of: Schemas.reference("UsageCall")), "next_cursor": Schemas.nullable(Schemas.string),
@@ -90,6 +91,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
         let table = UsageTable.groups(by: grouping)
         return .json { json in
             json.field("group_by", grouping.name)
+            json.field("scope", call.caller.seesAllUsage ? "all" : "own")
             json.field("complete", isComplete)
             json.name("totals")
             UsageTable.totals.write(total, to: &json)

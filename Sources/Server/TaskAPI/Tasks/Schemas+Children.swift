@@ -11,5 +11,6 @@ extension Schemas {
 
     private static let listedChild: JSONValue = childRecord(with: [
         "children": integer, "children_cost_usd": number, "created_at": time, "completed_at": nullable(time),
+        "error_details": taskFailure, "waiting": nullable(reference("Waiting")),
     ])
 }

@@ -45,6 +45,9 @@ extension Schemas {
     private static let taskIDs = set(
         of: text(matching: "^[!-~]{1,64}$", example: "task_01mag7kdq5f2c0a8"), 0...limits.dependencies)
 
+    private static let tags = set(
+        of: text(matching: "^\(TaskTags.pattern)$", example: "customer:42"), 0...TaskTags.maximumCount)
+
     private static let newTask = object(
         [
             "title": [
@@ -71,7 +74,7 @@ extension Schemas {
                         "items": planStep,
                     ]
                 ], required: ["steps"], isClosed: true),
-            "depends_on": taskIDs,
+            "depends_on": taskIDs, "tags": tags,
             "auto_execute": ["type": "boolean", "default": true],
             "deadline_seconds": amount(upTo: limits.deadlineSeconds),
             "on_deadline": [
@@ -117,18 +120,22 @@ extension Schemas {
             "agent_results": ["type": "object", "additionalProperties": AgentResult.schema], "result": anything,
             "summary": nullable(string), "quality_score": share, "success_rate": share,
             "duration_seconds": nullable(number), "execution_metadata": metadata,
-            "error_details": failure,
+            "error_details": taskFailure,
             "created_at": time, "updated_at": time, "started_at": nullable(time), "completed_at": nullable(time),
             "created_by": string, "team": nullable(string), "parent_id": nullable(string), "revision": integer,
-            "assignee": nullable(string),
-        ], optional: ["waiting": waiting, "output": output])
+            "assignee": nullable(string), "tags": strings,
+        ], optional: ["waiting": waiting, "output": output, "parent_title": parentTitle])
+
+    private static let parentTitle: JSONValue = [
+        "type": "string", "description": "Returned in lists, if the task has a parent that the caller can read.",
+    ]
 
     private static let output: JSONValue = [
         "type": ["string", "null"],
         "description": "A copy of `result.output`. Absent only with `Prefer: return=minimal`.",
     ]
 
-    private static let failure = nullable(
+    static let taskFailure = nullable(
         record(["reason": string, "message": nullable(string), "subject": nullable(string)]))
 
     private static let waiting: JSONValue = [
@@ -159,7 +166,7 @@ extension Schemas {
         "summary": nullable(string), "provider": nullable(string), "model": nullable(string),
         "tokens": tokens, "cost_usd": number, "started_at": nullable(time),
         "completed_at": nullable(time), "duration_seconds": nullable(number),
-        "error_details": failure,
+        "error_details": taskFailure,
         "tools": list(
             of: record(["name": string, "ok": boolean, "duration_seconds": number], optional: ["error": string])),
         "provider_attempts": list(
@@ -196,7 +203,7 @@ extension Schemas {
                 "The step's own parameters, or the details of its request. Returned while approval is pending.",
         ],
         "decided_by": nullable(string), "reason": nullable(string), "asked_at": nullable(time),
-        "decided_at": nullable(time), "budget_usd": nullable(number),
+        "decided_at": nullable(time), "expires_at": nullable(time), "budget_usd": nullable(number),
     ])
 
     private static let progress = record([

@@ -33,7 +33,14 @@ extension TaskFilter {
         .init("priority", "The task's priority.", ["type": "integer", "minimum": 1, "maximum": 10]),
         .init("created_after", "Created at this time or later.", Schemas.time),
         .init("created_before", "Created before this time.", Schemas.time),
-        .init("q", "Words in title or description.", Schemas.string),
+        .init("q", "Words in the title, the description or the tags.", Schemas.string),
+        .init(
+            "tag", "Only tasks with all of these tags, separated by commas.",
+            Schemas.text(
+                matching: "^\(TaskTags.pattern)(,\(TaskTags.pattern)){0,\(TaskTags.maximumCount - 1)}$",
+                example: "customer:42")),
+        .init("parent_id", "Only the children of this task.", Schemas.string),
+        .init("children", "False leaves out the tasks that another task has started.", Schemas.boolean),
         .init(
             "error", "Only failed tasks whose error message contains this text, in upper or lower case.",
             Schemas.text(1...ErrorSearch.maximumBytes)),
@@ -51,6 +58,14 @@ extension TaskFilter {
         createdBy = reader.query["created_by"]
         team = reader.query["team"]
         agent = reader.query["agent"]
+        parentID = reader.query["parent_id"]
+        if reader.read("children", "must be true or false", { Bool($0) }) == false { isChild = false }
+        let areTags = "must be 1 to \(TaskTags.maximumCount) tags separated by commas, each \(TaskTags.expectation)"
+        let wanted = reader.read("tag", areTags) { text -> [String]? in
+            let tags = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+            return TaskTags.areValid(tags) ? tags : nil
+        }
+        tags = wanted ?? []
         let queue = reader.read("queue", "must be \(QueueName.expectation)") { QueueName.isValid($0) ? $0 : nil }
         let version = reader.read("version", "must be \(WorkerVersion.expectation)") {
             WorkerVersion.isValid($0) ? $0 : nil

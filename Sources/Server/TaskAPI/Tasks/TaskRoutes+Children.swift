@@ -38,6 +38,7 @@ extension TaskRoutes {
             for id in page.entries.compactMap({ JSONValue.read($0.fields)?["task_id"]?.stringValue }) {
                 if let child = try await tasks.child(id, of: key, in: state) { children.append(child) }
             }
+            let now = moment(in: state)
             var answer = Answer.json { json in
                 json.name("children")
                 json.array(of: children) { json, child in
@@ -46,6 +47,10 @@ extension TaskRoutes {
                         child.execution.writeChildren(to: &json)
                         json.field("created_at", child.createdAt.rfc3339)
                         json.field("completed_at", child.completedAt?.rfc3339)
+                        json.name("error_details")
+                        if let failure = child.failure { failure.write(to: &json) } else { json.null() }
+                        let view = state.task(child.key)
+                        json.waiting(view.flatMap { WaitingReason($0, in: state, now: now, workers: workers) })
                     }
                 }
                 json.field("next_cursor", page.nextCursor)

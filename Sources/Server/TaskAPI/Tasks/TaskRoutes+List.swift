@@ -33,13 +33,17 @@ extension TaskRoutes {
         let state = try await state(for: call)
         let (listing, isPartial) = try await visibleListing(query, state, call)
         let now = moment(in: state)
+        let parents = await parentTitles(of: listing.tasks, in: state, readsStore: !isPartial, call)
         var answer = Answer.json(
             JSONWriter.document(capacity: 1 << 14) { json in
                 json.object { json in
                     json.name("tasks")
                     json.array(of: listing.tasks) { json, task in
                         let view = task.status.isTerminal ? nil : state.task(task.key)
-                        task.write(to: &json) { $0.waiting(view.flatMap { WaitingReason($0, in: state, now: now, workers: workers) }) }
+                        task.write(to: &json) { json in
+                            json.waiting(view.flatMap { WaitingReason($0, in: state, now: now, workers: workers) })
+                            if let title = parents[task.execution.parentID ?? ""] { json.field("parent_title", title) }
+                        }
                     }
                     json.field("total", listing.total)
                     json.field("next_cursor", listing.next?.text)
@@ -58,6 +62,29 @@ extension TaskRoutes {
         answer.headers[.amasIndex] = state.revision.position
         answer.link(next: listing.next?.text, of: call)
         return answer
+    }
+
+    /// The titles by task ID, without those that cannot be read now. A parent has its children's creator, so the policy
+    /// has already allowed it.
+    private func parentTitles(
+        of children: [StoredTask], in state: ClusterState, readsStore: Bool, _ call: Call
+    ) async -> [String: String] {
+        var filter = TaskFilter(tenant: call.tenant)
+        filter.scope = call.caller.scope
+        var titles: [String: String] = [:]
+        var evicted: Set<String> = []
+        for id in Set(children.compactMap(\.execution.parentID)) {
+            if let key = TaskKey(tenant: call.tenant, id: id), let parent = state.task(key) {
+                if filter.matches(parent) { titles[id] = parent.spec.title }
+            } else {
+                evicted.insert(id)
+            }
+        }
+        guard readsStore, !evicted.isEmpty, let store = tasks.store else { return titles }
+        filter.ids = evicted
+        let stored = try? await store.list(TaskListQuery(filter, limit: evicted.count, detail: .summary), over: state)
+        for parent in stored?.tasks ?? [] { titles[parent.key.id] = parent.title }
+        return titles
     }
 
     /// Without the tasks that the policy hides, which do not count either.
@@ -117,7 +144,7 @@ extension TaskRoutes {
 }
 
 extension TaskListQuery {
-    fileprivate init(_ call: Call, _ limits: APILimits, in state: ClusterState) throws(Problem) {
+    init(_ call: Call, _ limits: APILimits, in state: ClusterState) throws(Problem) {
         self.init(TaskFilter(tenant: call.caller.tenant), limit: limits.pageDefault)
         filter.scope = call.caller.scope
         var reader = QueryParameterReader(query: call.query)

@@ -11,6 +11,7 @@ private struct ShownApproval: Sendable {
     let record: ApprovalRecord
     /// JSON. Nil if there are none, or the caller may not read them.
     let parameters: [UInt8]?
+    let expiry: WallTime?
 }
 
 extension TaskRoutes {
@@ -74,7 +75,9 @@ extension TaskRoutes {
             awaited.map { approval -> ShownApproval in
                 let payload = state.details(of: approval, in: key) ?? view.spec.steps[Int(approval.step)].parameters
                 let isShown = !approval.hasBudget && (showsDetails || approval.request.isEmpty) && !payload.isEmpty
-                return ShownApproval(record: approval, parameters: isShown ? try? state.content(of: payload) : nil)
+                return ShownApproval(
+                    record: approval, parameters: isShown ? try? state.content(of: payload) : nil,
+                    expiry: state.dueWall(of: approval).map { WallTime(unsigned: $0) })
             }
         }
     }
@@ -148,18 +151,19 @@ extension StoredTask.PlannedStep {
             json.field("completed_at", execution?.completedAt?.rfc3339)
             json.name("approval")
             if let approval = awaited.first?.record ?? lastApproval {
-                json.object { approval.write(to: &$0, awaited.first?.parameters) }
+                json.object { approval.write(to: &$0, awaited.first) }
             } else {
                 json.null()
             }
             json.name("open_approvals")
-            json.array(of: awaited) { json, shown in json.object { shown.record.write(to: &$0, shown.parameters) } }
+            json.array(of: awaited) { json, shown in json.object { shown.record.write(to: &$0, shown) } }
         }
     }
 }
 
 extension ApprovalRecord {
-    fileprivate func write(to json: inout JSONWriter, _ parameters: [UInt8]?) {
+    /// - Parameter open: nil once it is decided.
+    fileprivate func write(to json: inout JSONWriter, _ open: ShownApproval?) {
         let state =
             switch code {
             case .awaited: "awaited"
@@ -172,7 +176,7 @@ extension ApprovalRecord {
         json.field("subject", subject.isEmpty ? nil : subject)
         json.field("budget_usd", decimal: hasBudget ? budget.microUsd : nil, digits: 6)
         json.name("parameters")
-        switch parameters {
+        switch open?.parameters {
         case nil: json.null()
         // The details of a request are shown exactly.
         case let details? where !request.isEmpty: json.raw(details)
@@ -181,6 +185,7 @@ extension ApprovalRecord {
         json.field("decided_by", decidedBy.isEmpty ? nil : decidedBy)
         json.field("reason", reason.isEmpty ? nil : reason)
         json.field("asked_at", askedWall == 0 ? nil : WallTime(unsigned: askedWall).rfc3339)
+        json.field("expires_at", open?.expiry?.rfc3339)
         json.field("decided_at", decidedWall == 0 ? nil : WallTime(unsigned: decidedWall).rfc3339)
     }
 }

@@ -24,10 +24,17 @@ public struct TaskFilter: Sendable, Equatable {
     public var createdAfter: WallTime?
     /// Exclusive.
     public var createdBefore: WallTime?
-    /// Words of title or description.
+    /// Words of the title, the description or the tags.
     public var text: SearchText?
     public var failure = FailureFilter()
     public var worker: WorkerFilter?
+    /// A task must have all of them.
+    public var tags: [String] = []
+    public var parentID: String?
+    /// Whether another task has started the task.
+    public var isChild: Bool?
+    /// Nil for any task.
+    public var ids: Set<String>?
 
     /// All tasks of a tenant.
     public init(tenant: String) {
@@ -46,6 +53,10 @@ public struct TaskFilter: Sendable, Equatable {
         if !Self.equal(tenant, task.key.tenant) { return false }
         if let worker, !worker.matches(task) { return false }
         if !failure.matches(task) { return false }
+        if let ids, !ids.contains(task.key.id) { return false }
+        if let isChild, task.record.lineage.ancestors.isEmpty == isChild { return false }
+        if let parentID, task.record.lineage.ancestors.first != parentID { return false }
+        if !tags.isEmpty, !Set(tags).isSubset(of: task.spec.tags) { return false }
         if taskType == nil, createdBy == nil, hidden.isEmpty, agent == nil, scope == nil, team == nil, text == nil { return true }
         // Of a task that ended a while ago each look decodes it.
         let spec = task.spec
@@ -55,7 +66,7 @@ public struct TaskFilter: Sendable, Equatable {
         if let scope, !scope.contains(spec.ownership) { return false }
         if let team, !Self.equal(team, spec.team) { return false }
         if let agent, !spec.steps.contains(where: { Self.equal(agent, $0.agent) }) { return false }
-        return text?.matches([spec.title, spec.description_p]) ?? true
+        return text?.matches([spec.title, spec.description_p] + spec.tags) ?? true
     }
 
     /// As bytes of what can be stored: Swift's `==` takes different spellings of one character as equal.
@@ -85,6 +96,13 @@ public struct TaskFilter: Sendable, Equatable {
             conditions.append(usesWordIndex ? "t.search @@ \(words)" : "ts_match_vq(t.search, \(words))")
         }
         if let worker { conditions.append(worker.condition(&sql)) }
+        if !tags.isEmpty {
+            conditions.append("t.execution_metadata -> 'tags' ?& \(sql.bind(.textArray(tags)))::text[]")
+        }
+        let parentColumn = "t.execution_metadata ->> 'parent_id'"
+        if let parentID { conditions.append("\(parentColumn) = \(sql.bind(.text(parentID.storable)))") }
+        if let isChild { conditions.append("\(parentColumn) \(isChild ? "IS NOT NULL" : "IS NULL")") }
+        if let ids { conditions.append("t.task_id = ANY (\(sql.bind(.textArray(Array(ids)))))") }
         conditions += failure.conditions(&sql)
         return conditions.joined(separator: " AND ")
     }

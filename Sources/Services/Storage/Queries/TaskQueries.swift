@@ -113,14 +113,23 @@ public struct TaskQueries: Sendable {
     ) async throws(StorageError) -> [String: UInt64] {
         var wide = filter
         wide.status = nil
+        // No rollup leaves out children. They have an index, so they are counted and subtracted.
+        if filter.isChild == false { wide.isChild = nil }
         guard connection.hasRollups, filter.failure.isEmpty, let rolledUp = CountSQL.byStatus(wide) else {
+            wide.isChild = filter.isChild
             let statement = allStatuses ? ListSQL.statusCounts(wide, without: covered) : ListSQL.count(filter, without: covered)
             return try await connection.counts(statement, "tasks_count")
         }
         var counts = try await connection.counts(rolledUp, "tasks_count")
-        guard !covered.isEmpty else { return counts }
-        for (status, count) in try await connection.counts(ListSQL.statusCounts(wide, among: covered), "tasks_count") {
-            counts[status] = counts[status].flatMap { $0 > count ? $0 - count : nil }
+        var excluded = covered.isEmpty ? [] : [ListSQL.statusCounts(wide, among: covered)]
+        if filter.isChild == false {
+            wide.isChild = true
+            excluded.append(ListSQL.statusCounts(wide, without: covered))
+        }
+        for statement in excluded {
+            for (status, count) in try await connection.counts(statement, "tasks_count") {
+                counts[status] = counts[status].flatMap { $0 > count ? $0 - count : nil }
+            }
         }
         return counts
     }

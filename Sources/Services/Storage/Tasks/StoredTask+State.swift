@@ -40,6 +40,7 @@ extension StoredTask {
             createdAt: WallTime(stored: record.createdWall), updatedAt: WallTime(stored: record.updatedWall),
             startedAt: WallTime(optional: record.startedWall), completedAt: WallTime(optional: record.completedWall),
             createdBy: spec.createdBy, team: spec.team, assignee: spec.assignee, executions: executions)
+        tags = spec.tags
         execution.providers = currentExecutions.compactMap(\.provider).withoutRepetition
     }
 

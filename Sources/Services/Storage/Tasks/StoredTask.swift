@@ -42,6 +42,7 @@ public struct StoredTask: Sendable, Equatable {
     public var team = ""
     /// The user to whom it was reassigned; empty for none.
     public var assignee = ""
+    public var tags: [String] = []
     /// Every attempt at every step, by step, then attempt.
     public var executions: [StoredExecution]
 

@@ -19,6 +19,7 @@ extension TaskRow {
             FROM json_array_elements(t.plan) WITH ORDINALITY AS s (value, place) ORDER BY s.place) AS step_needs,
         coalesce(t.execution_metadata ->> 'team', '') AS team,
         coalesce(t.execution_metadata ->> 'assignee', '') AS assignee,
+        ARRAY(SELECT jsonb_array_elements_text(t.execution_metadata -> 'tags')) AS tags,
         t.execution_metadata ->> 'node' AS node,
         (t.execution_metadata ->> 'attempt')::bigint AS attempt,
         (t.execution_metadata ->> 'run_attempt')::bigint AS run_attempt,
@@ -72,6 +73,7 @@ extension StoredTask {
             updatedAt: try row.time("updated_at"), startedAt: try row.optionalTime("started_at"),
             completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"),
             team: try row.decode("team"), assignee: try row.decode("assignee"), executions: [])
+        tags = try row.decode("tags")
         if isPossiblyOutdated {
             result = nil
             summary = nil

@@ -16,7 +16,7 @@ enum TaskRow {
         "completed_at": .timestamptz,
         "created_by": .text, "words": .text, "content_bytes": .int8, "selection": .text, "spec": .bytea,
         "created_revision": .int8, "team": .text, "parent_id": .text, "children": .int8, "descendant_cost": .int8,
-        "versions": .text, "assignee": .text,
+        "versions": .text, "assignee": .text, "tags": .text,
     ])
 
     /// Writes each task unless PostgreSQL has it from the same or a later revision.
@@ -52,6 +52,7 @@ enum TaskRow {
                 'late_cost_micro_usd', late_cost, 'selection', selection)
                 || CASE WHEN team = '' THEN '{}'::jsonb ELSE jsonb_build_object('team', team) END
                 || CASE WHEN assignee = '' THEN '{}'::jsonb ELSE jsonb_build_object('assignee', assignee) END
+                || CASE WHEN tags = '{}' THEN '{}'::jsonb ELSE jsonb_build_object('tags', tags::text[]) END
                 || CASE WHEN versions IS NULL THEN '{}'::jsonb ELSE jsonb_build_object('versions', versions::jsonb) END
                 || CASE WHEN parent_id IS NULL AND children = 0 AND descendant_cost = 0 THEN '{}'::jsonb
                     ELSE jsonb_build_object(
@@ -108,11 +109,12 @@ enum TaskRow {
             .text(task.failure?.reason), .text(task.failure?.message), .text(task.failure?.subject),
             .timestamptz(task.createdAt), .timestamptz(task.updatedAt), .timestamptz(task.startedAt),
             .timestamptz(task.completedAt), .text(task.createdBy.storable),
-            .arrayLiteral(SearchText.words(of: [task.title, task.description])), .int8(Int64(task.contentBytes)),
+            .arrayLiteral(SearchText.words(of: [task.title, task.description] + task.tags)),
+            .int8(Int64(task.contentBytes)),
             .json(run.selection), archive.map { .bytea($0.spec) } ?? .null, .int8(archive?.createdRevision.rawValue),
             .text(task.team.storable),
             .text(run.parentID), .int8(run.children), .int8(run.descendantCostMicroUSD),
-            .json(PinnedVersion.json(of: run.versions)), .text(task.assignee.storable),
+            .json(PinnedVersion.json(of: run.versions)), .text(task.assignee.storable), .arrayLiteral(task.tags),
         ]
     }
 
@@ -132,38 +134,52 @@ enum ExecutionRow {
         "agent": .text, "status": .text, "epoch": .int8, "node": .text, "result": .text, "summary": .text,
         "provider": .text, "model": .text, "input_tokens": .int8, "output_tokens": .int8, "cost": .int8,
         "started_at": .timestamptz, "completed_at": .timestamptz, "duration": .int8, "quality_ppm": .int8,
-        "reason": .text, "message": .text, "subject": .text,
+        "reason": .text, "message": .text, "subject": .text, "worker_version": .text, "agent_model": .text,
+        "prompt_digest": .text, "has_failed": .int8,
     ])
 
     /// Writes an execution unless PostgreSQL has it from the same or a later revision. One that has not changed since an
     /// earlier revision of its task is left alone: rewriting it would write its result again each time.
-    private static let upsert = #"""
-        INSERT INTO task_executions AS e (
-            tenant, task_id, step, attempt, revision, step_id, agent, status, epoch, node, result, summary, provider,
-            model, input_tokens, output_tokens, cost_micro_usd, started_at, completed_at, duration_milliseconds,
-            quality_ppm, error_details)
-        SELECT
-            tenant, task_id, step, attempt, revision, step_id, agent, status, epoch, node, result::json, summary, provider,
-            model, input_tokens, output_tokens, cost, started_at, completed_at, duration, quality_ppm,
-            CASE WHEN reason IS NOT NULL THEN jsonb_build_object('reason', reason, 'message', message, 'subject', subject) END
-        FROM \#(rows.source)
-        ON CONFLICT (tenant, task_id, step, attempt) DO UPDATE SET
-            revision = EXCLUDED.revision, status = EXCLUDED.status, epoch = EXCLUDED.epoch, node = EXCLUDED.node,
-            result = EXCLUDED.result, summary = EXCLUDED.summary, provider = EXCLUDED.provider,
-            model = EXCLUDED.model, input_tokens = EXCLUDED.input_tokens, output_tokens = EXCLUDED.output_tokens,
-            cost_micro_usd = EXCLUDED.cost_micro_usd, started_at = EXCLUDED.started_at,
-            completed_at = EXCLUDED.completed_at, duration_milliseconds = EXCLUDED.duration_milliseconds,
-            quality_ppm = EXCLUDED.quality_ppm, error_details = EXCLUDED.error_details
-        WHERE e.revision < EXCLUDED.revision
-            AND (e.status, e.epoch, e.completed_at) IS DISTINCT FROM
-                (EXCLUDED.status, EXCLUDED.epoch, EXCLUDED.completed_at)
-        """#
+    private static let upsert = upsert(adding: [])
+    /// For a database that has migration 20.
+    private static let upsertWithVariants = upsert(adding: variantColumns)
+    private static let variantColumns = ["worker_version", "agent_model", "prompt_digest", "has_failed"]
 
-    static func statement(_ rows: [[PostgresValue]]) -> PostgresStatement {
-        PostgresStatement(upsert, Self.rows.values(rows))
+    private static func upsert(adding columns: [String]) -> String {
+        let names = columns.map { ", \($0)" }.joined()
+        let values = columns.map { $0 == "has_failed" ? ", has_failed = 1" : ", \($0)" }.joined()
+        let updates = columns.map { ", \($0) = EXCLUDED.\($0)" }.joined()
+        return #"""
+            INSERT INTO task_executions AS e (
+                tenant, task_id, step, attempt, revision, step_id, agent, status, epoch, node, result, summary, provider,
+                model, input_tokens, output_tokens, cost_micro_usd, started_at, completed_at, duration_milliseconds,
+                quality_ppm, error_details\#(names))
+            SELECT
+                tenant, task_id, step, attempt, revision, step_id, agent, status, epoch, node, result::json, summary, provider,
+                model, input_tokens, output_tokens, cost, started_at, completed_at, duration, quality_ppm,
+                CASE WHEN reason IS NOT NULL THEN jsonb_build_object('reason', reason, 'message', message, 'subject', subject) END
+                \#(values)
+            FROM \#(rows.source)
+            ON CONFLICT (tenant, task_id, step, attempt) DO UPDATE SET
+                revision = EXCLUDED.revision, status = EXCLUDED.status, epoch = EXCLUDED.epoch, node = EXCLUDED.node,
+                result = EXCLUDED.result, summary = EXCLUDED.summary, provider = EXCLUDED.provider,
+                model = EXCLUDED.model, input_tokens = EXCLUDED.input_tokens, output_tokens = EXCLUDED.output_tokens,
+                cost_micro_usd = EXCLUDED.cost_micro_usd, started_at = EXCLUDED.started_at,
+                completed_at = EXCLUDED.completed_at, duration_milliseconds = EXCLUDED.duration_milliseconds,
+                quality_ppm = EXCLUDED.quality_ppm, error_details = EXCLUDED.error_details\#(updates)
+            WHERE e.revision < EXCLUDED.revision
+                AND (e.status, e.epoch, e.completed_at) IS DISTINCT FROM
+                    (EXCLUDED.status, EXCLUDED.epoch, EXCLUDED.completed_at)
+            """#
     }
 
-    static func row(_ execution: StoredExecution, of key: TaskKey, _ revision: Int64) -> [PostgresValue] {
+    static func statement(_ rows: [[PostgresValue]], hasVariants: Bool) -> PostgresStatement {
+        PostgresStatement(hasVariants ? upsertWithVariants : upsert, Self.rows.values(rows))
+    }
+
+    static func row(_ execution: StoredExecution, _ variant: StepVariant, of key: TaskKey, _ revision: Int64)
+        -> [PostgresValue]
+    {
         [
             .text(key.tenant.storable), .text(key.id), .int8(execution.step), .int8(execution.attempt),
             .int8(revision), .text(execution.stepID.storable), .text(execution.agent.storable),
@@ -173,6 +189,8 @@ enum ExecutionRow {
             .timestamptz(execution.startedAt), .timestamptz(execution.completedAt),
             .int8(execution.durationMilliseconds), .int8(execution.qualityPpm),
             .text(execution.failure?.reason), .text(execution.failure?.message), .text(execution.failure?.subject),
+            .text(variant.version), .text(variant.model.storable), .text(variant.promptDigest),
+            .int8(Int64(variant.hasFailed_p ? 1 : 0)),
         ]
     }
 }

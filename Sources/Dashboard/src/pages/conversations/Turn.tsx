@@ -1,6 +1,6 @@
 import { type ReactElement, useEffect, useState } from "react";
 import { read } from "../../api/client";
-import { isFinished, outcomeText, type Task } from "../../api/resources";
+import { costWithChildren, isFinished, outcomeText, type Task } from "../../api/resources";
 import { useStream } from "../../api/stream";
 import { useResource } from "../../api/useResource";
 import { ErrorNotice } from "../../components/Feedback";
@@ -20,10 +20,6 @@ function textOf(value: unknown): string {
 function resultOf(task: Task | undefined): unknown {
   const result = task?.status === "completed" ? Object.values(task.agent_results)[0] : undefined;
   return result?.data_file ? "(The result is too large to show here. Download it from the task's page.)" : result?.data;
-}
-
-function costOf({ execution_metadata: { cost_usd, children_cost_usd } }: Task): number {
-  return (cost_usd ?? 0) + (children_cost_usd ?? 0);
 }
 
 /** A message and its reply: the turn's result, or else what it has emitted. */
@@ -50,10 +46,12 @@ export function Turn({ turn: { number, task_id, sender, message, created_at } }:
       {task?.status === "failed" && <p className="error">{outcomeText(task)}</p>}
       <ErrorNotice error={error} />
       <p className="row muted small">
-        {task && task.status !== "completed" && <Badge status={task.status} />}
+        {task && task.status !== "completed" && (
+          <Badge status={task.status} label={task.status === "pending" && task.started_at ? "waiting" : undefined} />
+        )}
         <span>Reply to {sender}</span>
         <Time value={created_at} />
-        {task && <span>{dollars(costOf(task))}</span>}
+        {task && <span>{dollars(costWithChildren(task.execution_metadata))}</span>}
         <Link to={taskPath(task_id)}>Journal</Link>
       </p>
     </article>

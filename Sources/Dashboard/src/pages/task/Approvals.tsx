@@ -5,8 +5,10 @@ import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Diff } from "../../components/Diff";
 import { Field } from "../../components/Form";
 import { Facts } from "../../components/Layout";
+import { ReadableValue } from "../../components/ReadableValue";
 import { TaskLink, Time } from "../../components/Values";
-import { exactText, revealed } from "../../json";
+import { dateTime } from "../../format";
+import { revealed } from "../../json";
 import { BudgetField } from "./Resume";
 import { Timeline } from "./timeline/Timeline";
 
@@ -82,12 +84,21 @@ function Approval({ task, step, approval, showsTask }: Props): ReactElement {
           Tools: !request && agent?.tools.map((tool) => tool.name).join(", "),
           Target: task.target && <code>{task.target}</code>,
           [request ? "Details" : "Parameters"]:
-            Object.keys(parameters).length > 0 ? <pre>{exactText(parameters)}</pre> : !budget && absence,
+            Object.keys(parameters).length > 0 ? (
+              <ReadableValue label="details" value={parameters} />
+            ) : (
+              !budget && absence
+            ),
           Description: task.description && <span className="lines">{task.description}</span>,
           Requested: (
             <>
               by {request && `step ${step.id}, for `}
               {task.created_by}, <Time value={approval.asked_at} />
+            </>
+          ),
+          Expires: approval.expires_at && (
+            <>
+              <Time value={approval.expires_at} /> ({dateTime(approval.expires_at)})
             </>
           ),
         }}

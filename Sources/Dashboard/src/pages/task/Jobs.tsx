@@ -3,12 +3,12 @@ import type { Progress } from "../../api/resources";
 import { useAccount } from "../../api/session";
 import { Card } from "../../components/Layout";
 import { Table } from "../../components/Table";
-import { Badge } from "../../components/Values";
+import { TaskBadge } from "../../components/Values";
 import { count, none } from "../../format";
 import { Link } from "../../router";
 
 /** The unfinished steps that are in a worker queue or have checkpoints. */
-export function Jobs({ steps }: { steps: Progress["steps"] }): ReactElement | null {
+export function Jobs({ progress: { steps, waiting } }: { progress: Progress }): ReactElement | null {
   const { may } = useAccount();
   const rows = steps.filter((step) => step.job || step.checkpoints > 0);
   if (rows.length === 0) return null;
@@ -26,7 +26,7 @@ export function Jobs({ steps }: { steps: Progress["steps"] }): ReactElement | nu
         empty={null}
         columns={[
           { header: "Step", kind: "main", cell: (step) => <span className="strong">{step.id}</span> },
-          { header: "Status", cell: (step) => <Badge status={step.status} /> },
+          { header: "Status", cell: (step) => <TaskBadge status={step.status} waiting={step.job ? null : waiting} /> },
           hasJobs && { header: "Queue", cell: (step) => step.job?.queue ?? none },
           hasJobs && { header: "Worker", cell: (step) => step.job?.worker ?? none },
           hasJobs && { header: "Claims", kind: "number", cell: (step) => count(step.job?.claims) },

@@ -40,9 +40,17 @@ function Comparison({ task, prediction }: { task: Task; prediction: Prediction }
   const predicted = predictedValues(prediction);
   const final = (text: string): string => (isFinished(task.status) ? text : none);
   const rows = [
-    { name: "Outcome", predicted: predicted.success, actual: <Badge status={task.status} /> },
+    {
+      name: "Outcome",
+      predicted: predicted.success,
+      actual: isFinished(task.status) ? <Badge status={task.status} /> : none,
+    },
     { name: "Duration", predicted: predicted.duration, actual: final(duration(task.duration_seconds)) },
-    { name: "Cost", predicted: predicted.cost, actual: final(dollars(task.execution_metadata.cost_usd)) },
+    {
+      name: task.execution_metadata.children > 0 ? "Cost without children" : "Cost",
+      predicted: predicted.cost,
+      actual: final(dollars(task.execution_metadata.cost_usd)),
+    },
     { name: "Quality score", predicted: predicted.quality, actual: final(percent(task.quality_score, 0)) },
   ];
   return (

@@ -1,6 +1,7 @@
 import type { ReactElement } from "react";
 import { allPages, api, read } from "../../api/client";
 import {
+  costWithChildren,
   type Execution,
   failureText,
   isFinished,
@@ -18,7 +19,7 @@ import { Graph } from "../../components/Graph";
 import { Card, Facts, Page, Stat, Stats, type Tab, Tabs } from "../../components/Layout";
 import { Markdown } from "../../components/Markdown";
 import type { Prediction } from "../../components/Prediction";
-import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
+import { CodeBlock, Tags, TaskBadge, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
 import { Link, navigate, taskPath } from "../../router";
 import { Deliveries } from "../automation/Deliveries";
@@ -67,13 +68,14 @@ export function TaskPage({ id }: { id: string }): ReactElement {
   });
   const subtitle = task && (
     <>
-      <Badge status={task.status} />
+      <TaskBadge status={task.status} waiting={progress.data?.waiting} />
       <span>
         {task.task_type} · created by {task.created_by}
         {task.team && ` for ${task.team}`} <Time value={task.created_at} />
         {task.assignee && ` · reassigned to ${task.assignee}`}
       </span>
       <code>{task.task_id}</code>
+      <Tags tags={task.tags} />
       {task.parent_id && <Link to={taskPath(task.parent_id)}>Parent task</Link>}
       {may("analytics:read") && (
         <Link to={`/graph?query=dependencies&task_id=${encodeURIComponent(id)}`}>Show in graph</Link>
@@ -98,16 +100,8 @@ export function TaskPage({ id }: { id: string }): ReactElement {
                 note={predictedNote(task, ({ duration_seconds }) => duration(duration_seconds.p50))}
               />
               <Runner task={task} executions={executions} progress={progress.data} />
-              <Stat
-                label="Quality score"
-                value={percent(task.quality_score, 0)}
-                note={predictedNote(task, ({ quality_score }) => percent(quality_score, 0))}
-              />
-              <Stat
-                label="Model cost"
-                value={dollars(task.execution_metadata.cost_usd)}
-                note={`${count(task.execution_metadata.tokens.input + task.execution_metadata.tokens.output)} tokens`}
-              />
+              <Quality task={task} executions={executions} progress={progress.data} />
+              <Cost task={task} />
             </Stats>
             <ErrorBoundary>
               <StreamCard key={id} task={task} progress={progress.data} onChange={progress.reload} />
@@ -116,7 +110,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
             <Loaded resource={progress}>
               {(current) => (
                 <>
-                  {!isFinished(task.status) && <Jobs steps={current.steps} />}
+                  {!isFinished(task.status) && <Jobs progress={current} />}
                   <Card title="Timeline" note={queueNote(task, current)}>
                     <ErrorBoundary>
                       <Timeline task={task} progress={current} executions={executions} />
@@ -153,6 +147,28 @@ function Runner(details: Details & { progress?: Progress }): ReactElement {
   const { node, attempt, version } = details.task.execution_metadata;
   if (runsOnWorkers(details)) return <Stat label="Runs on" value="workers" note={version && `version ${version}`} />;
   return <Stat label="Node" value={node ?? none} note={`attempt ${attempt}`} />;
+}
+
+/** A worker that reports no quality gets the full score, which says nothing. */
+function Quality(details: Details & { progress?: Progress }): ReactElement | null {
+  const { task } = details;
+  const isReported = runsOnWorkers(details);
+  if (isReported && (task.status !== "completed" || task.quality_score === 1)) return null;
+  const note = isReported ? "self-reported" : predictedNote(task, ({ quality_score }) => percent(quality_score, 0));
+  return <Stat label="Quality score" value={percent(task.quality_score, 0)} note={note} />;
+}
+
+function Cost({ task: { execution_metadata: run } }: { task: Task }): ReactElement {
+  const tokens = `${count(run.tokens.input + run.tokens.output)} tokens`;
+  if (run.children === 0 && run.children_cost_usd === 0)
+    return <Stat label="Model cost" value={dollars(run.cost_usd)} note={tokens} />;
+  return (
+    <Stat
+      label="Model cost with children"
+      value={dollars(costWithChildren(run))}
+      note={`this task alone: ${dollars(run.cost_usd)}, ${tokens}`}
+    />
+  );
 }
 
 /** Priors are left to the Prediction tab, which labels them. */
@@ -279,10 +295,10 @@ function ModelErrors({ task }: { task: Task }): ReactElement | null {
 }
 
 function Plan({ steps }: { steps: Progress["steps"] }): ReactElement {
-  const nodes = steps.map(({ id, status, needs }) => ({
+  const nodes = steps.map(({ id, status, needs, checkpoints, job }) => ({
     id,
     label: id,
-    detail: words(status),
+    detail: status === "pending" && checkpoints > 0 && !job ? "waiting" : words(status),
     tone: toneOf(status),
     from: needs,
   }));

@@ -3,10 +3,9 @@ import { read } from "../../api/client";
 import type { AgentResult } from "../../api/resources";
 import { ActionButton } from "../../components/Dialog";
 import { Card } from "../../components/Layout";
-import { CodeBlock } from "../../components/Values";
+import { ReadableValue } from "../../components/ReadableValue";
 import { download } from "../../download";
 import { size } from "../../format";
-import { exactText } from "../../json";
 
 interface Props {
   taskID: string;
@@ -30,7 +29,7 @@ export function WorkerResult({ taskID, step, result: { summary, data, data_file 
       {data_file ? (
         <p>This result has {size(Number(data_file.bytes))}, which is too large to show here.</p>
       ) : (
-        <CodeBlock label={`result of ${step}`} text={exactText(data)} />
+        <ReadableValue label={`result of ${step}`} value={data} />
       )}
     </Card>
   );

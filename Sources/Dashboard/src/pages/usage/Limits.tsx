@@ -35,7 +35,11 @@ export function Limits(): ReactElement {
     { pollSeconds: 5 },
   );
   return (
-    <Card title="Limits" actions={mayChange && <LimitEditor />}>
+    <Card
+      title="Limits"
+      note="The spend of each key or team, whatever the time range and the filters"
+      actions={mayChange && <LimitEditor />}
+    >
       <Loaded resource={limits}>
         {(rows) => (
           <Table

@@ -1,5 +1,5 @@
 import type { ReactElement } from "react";
-import { bucketsOf, type Range, rangeStart, ranges, type UsageReport } from "../../api/usage";
+import { bucketsOf, type Range, rangeStart, ranges, scopeNote, type UsageReport } from "../../api/usage";
 import type { Resource } from "../../api/useResource";
 import { Chart } from "../../components/Chart";
 import { Empty, Loaded } from "../../components/Feedback";
@@ -26,8 +26,9 @@ export function RangeLinks({ range }: { range: Range }): ReactElement {
 /** `usage` is grouped by the range's bucket. */
 export function SpendChart({ usage, range }: { usage: Resource<UsageReport>; range: Range }): ReactElement {
   const { starts, labels } = bucketsOf(range, rangeStart(range));
+  const scope = usage.data?.scope === "own" ? `; ${scopeNote(usage.data)}` : "";
   return (
-    <Card title="Spend" note={`Model cost per ${range.bucket}`}>
+    <Card title="Spend" note={`Model cost per ${range.bucket}${scope}`}>
       <Loaded resource={usage}>
         {({ groups, totals }) => {
           if (totals.cost_usd === 0) return <Empty>No model cost in this time range.</Empty>;

@@ -11,7 +11,16 @@ export function MessageText({ message }: { message: Message | undefined }): Reac
   const calls = (message.tool_calls ?? []).map((call) => `${call.name}(${call.arguments})`);
   return (
     <div>
-      <span className="muted small">{message.role}</span>
+      <span className="muted small">
+        {message.role}
+        {message.attachments && ` · with ${message.attachments.join(", ")} (not stored)`}
+      </span>
+      {message.reasoning && (
+        <details>
+          <summary className="small">Reasoning</summary>
+          <pre>{revealed(message.reasoning)}</pre>
+        </details>
+      )}
       <pre>{revealed([message.text, ...calls].filter(Boolean).join("\n"))}</pre>
     </div>
   );

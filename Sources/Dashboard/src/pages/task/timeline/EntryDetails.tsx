@@ -2,11 +2,14 @@ import type { ReactElement, ReactNode } from "react";
 import type { Entry, Journal } from "../../../api/journal";
 import type { Execution } from "../../../api/resources";
 import { Facts } from "../../../components/Layout";
+import { ReadableValue } from "../../../components/ReadableValue";
 import { CodeBlock } from "../../../components/Values";
 import { dateTime, size } from "../../../format";
 import { exactText, revealed } from "../../../json";
 import { Link, taskPath } from "../../../router";
 import { Conversation, MessageText } from "./Conversation";
+import { cutOffText } from "./describe";
+import { OfferedTools } from "./OfferedTools";
 import { ProviderAttempts } from "./ProviderAttempts";
 
 interface Props {
@@ -20,7 +23,7 @@ function text(label: string, content: string | null | undefined): ReactNode {
 }
 
 function value(label: string, content: unknown): ReactNode {
-  return content !== undefined && <CodeBlock label={label} text={exactText(content)} />;
+  return content !== undefined && <ReadableValue label={label} value={content} />;
 }
 
 function providerCalls(attempts: Execution["provider_attempts"] = []): ReactNode {
@@ -58,7 +61,11 @@ function modelCallFacts({ entry, journal }: Props): Record<string, ReactNode> {
   const notRecorded = journal.showsContent && "Not recorded. The setting journal.record_prompts records prompts.";
   return {
     Prompt: entry.prompt ? <Conversation ids={entry.prompt} messages={journal.messages} /> : notRecorded,
+    "Offered tools": !!entry.tools?.length && <OfferedTools ids={entry.tools} tools={journal.tools} />,
+    Parameters: Object.keys(entry.parameters ?? {}).length > 0 && text("parameters", exactText(entry.parameters)),
+    "Not sent as given": entry.dropped_parameters?.join(", "),
     Response: entry.response && <MessageText message={entry.response} />,
+    "Finish reason": entry.cut_off ? `${entry.finish_reason}: ${cutOffText(entry)}` : entry.finish_reason,
     "Provider calls": providerCalls(entry.provider_attempts),
   };
 }

@@ -34,7 +34,7 @@ const searchTexts = new WeakMap<Entry, string>();
 
 /** Everything that an entry shows. Of a prompt, only the last message is new in its call. */
 function searchText(entry: Entry, messages: Journal["messages"]): string {
-  const { id, prompt, started_at, ended_at, duration_seconds, ...shown } = entry;
+  const { id, prompt, tools, started_at, ended_at, duration_seconds, ...shown } = entry;
   const parts = [...Object.values(shown), messages[prompt?.at(-1) ?? ""]].filter((part) => part != null);
   return parts
     .map((part) => (typeof part === "string" ? part : JSON.stringify(part)))

@@ -39,7 +39,7 @@ export function Row({ entry, description, showsStep, axis, openEnd, startsOpen, 
   const isInside = kindsInsideAttempts.includes(entry.kind);
   const hasBar = !kindsWithoutDuration.includes(entry.kind);
   // Most entries inside an attempt complete, and a badge on each would hide the few that do not.
-  const showsStatus = status && !(isInside && entry.status === "completed");
+  const showsStatus = status && !(isInside && status.label === "completed");
   return (
     <li className={`entry ${entry.kind}`}>
       <details open={isOpen} onToggle={({ currentTarget }) => currentTarget.open !== isOpen && setChoice(!isOpen)}>

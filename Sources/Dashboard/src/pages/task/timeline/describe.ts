@@ -30,7 +30,8 @@ const statuses: Record<string, { label: string; tone: Tone }> = {
   timeout: { label: "elapsed", tone: "neutral" },
 };
 
-export function statusOf({ kind, status }: Entry): { label: string; tone: Tone } | undefined {
+export function statusOf({ kind, status, cut_off }: Entry): { label: string; tone: Tone } | undefined {
+  if (cut_off) return { label: "cut off", tone: "warning" };
   if (kind === "wait" && status === "waiting") return { label: "waiting", tone: "info" };
   return status ? (statuses[status] ?? { label: status, tone: "neutral" }) : undefined;
 }
@@ -42,7 +43,12 @@ export function levelTone({ level }: Entry): Tone {
 
 export function isProblem(entry: Entry): boolean {
   if (entry.kind === "log") return levelTone(entry) !== "neutral";
+  if (entry.cut_off) return true;
   return entry.kind === "gap" || ["failed", "rejected", "lost", "interrupted"].includes(entry.status ?? "");
+}
+
+export function cutOffText({ finish_reason }: Entry): string {
+  return `the response was cut off ${finish_reason === "length" ? "at the token limit" : "by the content filter"}`;
 }
 
 function preview(value: unknown): string | undefined {
