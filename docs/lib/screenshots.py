@@ -126,6 +126,7 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "agent": "agents/dependency_reviewer",
         "agent-editor": "agents/dependency_reviewer/edit",
         "workers": "workers",
+        "backtests": "backtests",
         "mcp": "mcp",
         "providers": "providers",
         "usage": "usage",

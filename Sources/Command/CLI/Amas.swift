@@ -31,7 +31,7 @@ struct Amas: AsyncParsableCommand {
                 name: "Task and agent",
                 subcommands: [
                     TaskCommand.self, ChatCommand.self, ConversationsCommand.self, AgentsCommand.self,
-                    WorkersCommand.self, QueuesCommand.self,
+                    WorkersCommand.self, QueuesCommand.self, BacktestCommand.self, ScoresCommand.self,
                     DeadLettersCommand.self, UploadsCommand.self, QuotasCommand.self, SecretsCommand.self,
                     KeyringCommand.self,
                     MCPCommand.self,

@@ -36,7 +36,7 @@ enum CommandSpelling {
             hasDefault = command.configuration.defaultSubcommand != nil
             place += 1
         }
-        return ["task", "usage"].contains(words.first) ? namingWorkerVersion(in: words) : words
+        return ["backtest", "task", "usage"].contains(words.first) ? namingWorkerVersion(in: words) : words
     }
 
     /// Otherwise `amas task resume ID --version v2` would print the version of amas, and succeed without resuming.

@@ -10,6 +10,8 @@ import { IntegrationPage } from "./pages/automation/IntegrationPage";
 import { Integrations } from "./pages/automation/Integrations";
 import { Rules } from "./pages/automation/Rules";
 import { Schedules } from "./pages/automation/Schedules";
+import { BacktestPage } from "./pages/backtests/BacktestPage";
+import { Backtests } from "./pages/backtests/Backtests";
 import { ConversationPage } from "./pages/conversations/ConversationPage";
 import { Conversations } from "./pages/conversations/Conversations";
 import { Errors } from "./pages/Errors";
@@ -94,6 +96,14 @@ export const sections: Array<Route & Section> = [
     permission: "agent:read",
     render: () => <Workers />,
     icon: "M3 5h18v14H3zM7 10l3 2-3 2M13 15h4",
+  },
+  {
+    path: "/backtests",
+    group: "Build",
+    label: "Backtests",
+    permission: "queue:work",
+    render: () => <Backtests />,
+    icon: "M4 12a8 8 0 1 0 3-6M4 4v4h4M12 8v4l3 2",
   },
   {
     path: "/mcp",
@@ -197,6 +207,7 @@ const routes: Route[] = [
     permission: "integration:read",
     render: (id) => <DeliveryPage key={id} id={id} />,
   },
+  { path: "/backtests/*", permission: "queue:work", render: (id) => <BacktestPage key={id} id={id} /> },
   { path: "/mcp/*", permission: "agent:read", render: (name) => <ServerPage key={name} name={name} /> },
   { path: "/agents/-/new", permission: "agent:admin", render: () => <AgentEditor /> },
   { path: "/agents/*", permission: "agent:read", render: (id) => <AgentPage key={id} id={id} /> },

@@ -90,7 +90,7 @@ def pages(cluster):
         *(f"tasks/{charts}?tab=artifacts", f"tasks/{awaiting}", f"tasks/{cancelled}", "access", "access?tab=keys"),
     ]
     others = ["system", "models", "graph", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
-    others += ["access?tab=teams", "access?tab=held"]
+    others += ["access?tab=teams", "access?tab=held", "backtests"]
     others += ["mcp", "usage", "conversations", "agents/-/new?runner=workers"]
     yield dict.fromkeys(hostile, True) | dict.fromkeys(others, False)
     cluster.api("POST", "/agents/ai-providers/openai/breaker/reset")

@@ -148,6 +148,7 @@ CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disab
 CONTROLS |= {"New agent for workers", "Register a server"}
 AGENTS = ["Agents", "Workers", "MCP servers"]
 WORK = ["Overview", "Tasks", "Conversations", "Inbox", "Errors", *AGENTS, "Inputs", "Providers", "Usage", "Schedules"]
+MANAGED = [*WORK[: WORK.index("MCP servers")], "Backtests", *WORK[WORK.index("MCP servers") :]]
 INSIGHT = ["Predictions", "Graph"]
 AUTOMATION = ["Integrations", "Rules"]
 
@@ -170,7 +171,7 @@ def awaiting(cluster):
         ("analyst", [*WORK, *INSIGHT, "Access"], {"New task", "Cancel task"}),
         (
             "manager",
-            [*WORK, *AUTOMATION, *INSIGHT, "Access"],
+            [*MANAGED, *AUTOMATION, *INSIGHT, "Access"],
             {
                 "New task",
                 "Cancel task",
@@ -183,7 +184,7 @@ def awaiting(cluster):
         ),
         (
             "admin",
-            [*WORK, *AUTOMATION, *INSIGHT, "System", "Access"],
+            [*MANAGED, *AUTOMATION, *INSIGHT, "System", "Access"],
             CONTROLS,
         ),
         ("cluster_admin", ["Predictions", "System", "Access"], {"Drain"}),

@@ -10,7 +10,7 @@ enum MissingResource {
         ("secrets", "secret", "secrets list"), ("servers", "MCP server", "mcp list"),
         ("members", "member", "cluster status"), ("queues", "queue", "queues"), ("rules", "rule", "rules list"),
         ("schedules", "schedule", "schedules list"), ("integrations", "integration", "integrations list"),
-        ("deliveries", "delivery", "deliveries list"),
+        ("deliveries", "delivery", "deliveries list"), ("backtests", "backtest", "backtest list"),
     ]
 
     /// Nil if the response is about something else than the path's resource.

@@ -1,0 +1,22 @@
+import type { Schemas } from "../../api/schema";
+
+export type Backtest = Schemas["Backtest"];
+export type Run = Backtest["runs"][number];
+
+export const outcomes = ["same", "different", "diverged", "hidden", "failed"] as const;
+
+export const outcomeMeanings: Record<(typeof outcomes)[number], string> = {
+  same: "The run returned the recorded result.",
+  different: "The run returned another result, or left out a recorded step.",
+  diverged: "The run stopped before an effect that the record does not have.",
+  hidden: "The run has the same result, but did not test the change.",
+  failed: "The run ended with an error.",
+};
+
+export function backtestPath(id: string): string {
+  return `/backtests/${encodeURIComponent(id)}`;
+}
+
+export function differenceText({ first_difference: first }: Pick<Run, "first_difference">): string {
+  return [first?.checkpoint, first?.message].filter(Boolean).join(": ");
+}
