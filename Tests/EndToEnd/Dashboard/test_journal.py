@@ -61,7 +61,8 @@ def test_the_cause_of_a_failure_is_found_and_the_task_is_resumed(page, cluster, 
     expect(entry(timeline, "approval")).to_contain_text("Approved by manager.")
     call = entry(timeline, "model_call")
     call.locator("summary").click()
-    expect(call.locator("pre")).to_have_text(["Which account is for printer paper?", "Office supplies"])
+    expect(call.locator("pre:visible")).to_have_text(["Which account is for printer paper?", "Office supplies"])
+    expect(call.get_by_text("Reasoning")).to_be_visible()
     expect(call.get_by_role("table", name="Provider calls")).to_contain_text("groq")
 
     (invoice_directory / "rates.json").write_text('{"EUR": 1, "USD": 2}')
