@@ -9,10 +9,11 @@ from pathlib import Path
 import amas
 import pytest
 from amas.testing import Environment
+from backtesting import RecordedAgent
 from billing import PRICES
 from harness import free_port_range, running_cluster, unique
 from scripted import ScriptedModel
-from support import TIMEOUT
+from support import TIMEOUT, await_agent
 
 
 def pytest_collection_modifyitems(items):
@@ -66,6 +67,25 @@ def serve(cluster):
             threading.Thread(target=worker.run, daemon=True).start()
             stack.callback(worker.stop)
             return name
+
+        yield start
+
+
+@pytest.fixture
+def recorded(cluster, client, model):
+    """Runs a function as a new agent with `record_days`, which its worker creates."""
+    with contextlib.ExitStack() as stack:
+
+        def start(function, **definition):
+            name = unique("agent_")
+            options = {"grace_seconds": 0, "lease_seconds": TIMEOUT, "idle_seconds": 0.02}
+            worker = amas.Worker(name, url=cluster.url, token=cluster.key, **options)
+            agent = RecordedAgent(cluster, client, model, name, function)
+            worker.agent(name, record_days=1, prompt="Old.", **definition)(lambda ctx: agent.code(ctx))
+            threading.Thread(target=worker.run, daemon=True).start()
+            stack.callback(worker.stop)
+            await_agent(cluster, name)
+            return agent
 
         yield start
 

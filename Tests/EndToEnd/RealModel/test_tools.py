@@ -5,15 +5,34 @@ import json
 import os
 import subprocess
 import sys
+import threading
 from pathlib import Path
 
+import agents
 import amas
 import pytest
+from amas.adapters.openai_agents import install
 from harness import PROJECT, eventually, execute, free_port_range, request, running_cluster, running_server
 
 CONVERTER = PROJECT.parent / "shared/tools/granite_to_gguf.py"
 CONTEXT_TOKENS = 4096
 TIMEOUT_SECONDS = 600
+OLD_PROMPT = "Help the customer with their orders."
+NEW_PROMPT = "Help the customer with their orders. Be brief. If an order is late or damaged, refund it."
+QUESTIONS = [
+    "Where is order A-17?",
+    "Has order B-2 shipped?",
+    "What is the status of order C-31?",
+    "Please refund order D-4.",
+    "I want my money back for order E-55.",
+    "Cancel order F-6 and refund it.",
+    "Order G-70 arrived damaged.",
+    "Order H-8 is two weeks late.",
+    "I got the wrong item in order J-9.",
+    "Order K-10 is broken. What can you do?",
+    "Hello!",
+    "Thanks, that is all.",
+]
 
 pytestmark = [
     pytest.mark.skipif("TEST_SERVERS" not in os.environ, reason="installing llama.cpp requires micromamba"),
@@ -96,3 +115,50 @@ def test_the_openai_agents_example_continues_on_another_worker(providers, tmp_pa
         turns, paid = eventually(journal, "the model calls in the journal")
     assert len(paid) == len(turns) >= 2
     assert output.read_text().count("refunding") == 1
+
+
+def test_recorded_runs_are_backtested_with_another_prompt(providers, capsys):
+    refunds = []
+
+    @agents.function_tool
+    def order_status(order: str) -> str:
+        """Looks up where an order is."""
+        return f"Order {order} has shipped."
+
+    @agents.function_tool
+    def refund(order: str) -> str:
+        """Refunds an order."""
+        refunds.append(order)
+        return f"Order {order} is refunded."
+
+    async def support(ctx):
+        agent = agents.Agent("Support", instructions=ctx.prompt, tools=[order_status, refund])
+        return (await agents.Runner.run(agent, ctx.description)).final_output
+
+    install()
+    # With prices, the backtest's spending shows which requests have reached the model.
+    prices = {"input_usd_per_million_tokens": 1, "output_usd_per_million_tokens": 1}
+    priced = json.dumps([entry | prices for entry in json.loads(providers)])
+    with contextlib.ExitStack() as stack:
+        program = Path(os.environ["TEST_AMAS"])
+        cluster = stack.enter_context(
+            running_cluster(program, None, free_port_range(), "--nodes", "1", AMAS_PROVIDERS=priced)
+        )
+        client = stack.enter_context(amas.Client(cluster.url, cluster.key))
+        worker = amas.Worker("support", url=cluster.url, token=cluster.key, slots=1, lease_seconds=60, grace_seconds=0)
+        worker.agent(record_days=1, prompt=OLD_PROMPT, read_only_tools=["order_status"])(support)
+        threading.Thread(target=worker.run, daemon=True).start()
+        stack.callback(worker.stop)
+        eventually(lambda: cluster.send("GET", "/api/v1/agents/support").status == 200, "the agent", TIMEOUT_SECONDS)
+        ids = [client.run("support", description=question, timeout=TIMEOUT_SECONDS).id for question in QUESTIONS]
+        recorded_refunds = list(refunds)
+        unchanged = client.backtest("support", task_ids=ids, budget_usd=1, timeout=TIMEOUT_SECONDS)
+        changed = client.backtest("support", task_ids=ids, prompt=NEW_PROMPT, budget_usd=1, timeout=2 * TIMEOUT_SECONDS)
+    with capsys.disabled():
+        print(f"\n{len(ids)} tasks with {len(recorded_refunds)} refunds; with another prompt: {changed['outcomes']}")
+        for run in changed["runs"]:
+            print(f"{QUESTIONS[ids.index(run['task_id'])]} {run['outcome']}: {run['first_difference']}")
+    assert (unchanged["outcomes"]["same"], unchanged["spent_usd"]) == (len(ids), 0), unchanged
+    assert {run["outcome"] for run in changed["runs"]} <= {"same", "different", "diverged"}
+    assert all(run["spent_usd"] > 0 for run in changed["runs"])
+    assert refunds == recorded_refunds != []

@@ -117,3 +117,22 @@ def test_a_stale_lease_stores_nothing(cluster, client):
     for _ in range(2):
         cluster.api("POST", "/work/complete", {"lease": current["lease"], "result": "current"})
     assert client.wait(task.id, timeout=TIMEOUT).data == "current"
+
+
+def test_tasks_are_found_by_their_tags_and_take_named_scores(client, serve, monkeypatch):
+    def agent(ctx):
+        return None if ctx.parent_id else ctx.join([ctx.spawn(ctx.agent, tags=[ctx.agent, "child"])])[0].id
+
+    name = serve(agent)
+    parent = client.run(name, tags=[name], timeout=TIMEOUT)
+    monkeypatch.setattr("amas.client.TASKS_PER_PAGE", 1)
+    for filters, expected in [
+        ({"tags": name}, [parent.data, parent.id]),
+        ({"tags": name, "limit": 1}, [parent.data]),
+        ({"tags": [name, "child"]}, [parent.data]),
+        ({"tags": [name], "children": False}, [parent.id]),
+    ]:
+        assert [task["task_id"] for task in client.tasks(**filters)] == expected
+    client.score(parent.id, 0.5, name="accuracy", comment="Half.")
+    client.score(parent.id, True, name="polite")
+    assert {score["name"]: score["score"] for score in client.scores(parent.id)} == {"accuracy": 0.5, "polite": 1}
