@@ -7,7 +7,7 @@ export interface Mark {
 }
 
 /** The space above the chart for the marks' texts, in pixels. */
-export const markHeight = 16;
+export const markHeight = 18;
 const textGap = 8;
 
 /** Where texts would overlap, the later mark keeps its text. */
@@ -18,7 +18,7 @@ export function drawMarks({ ctx, chartArea, scales }: Chart, marks: Mark[]): voi
   ctx.strokeStyle = colour;
   ctx.fillStyle = colour;
   ctx.textAlign = "right";
-  ctx.textBaseline = "top";
+  ctx.textBaseline = "bottom";
   ctx.setLineDash([3, 3]);
   for (const { index, text } of [...marks].reverse()) {
     const x = scales.x?.getPixelForValue(index) ?? 0;
@@ -29,7 +29,7 @@ export function drawMarks({ ctx, chartArea, scales }: Chart, marks: Mark[]): voi
     const { width } = ctx.measureText(text);
     const right = Math.max(width, x);
     if (Math.floor(right) > free) continue;
-    ctx.fillText(text, right, chartArea.top - markHeight);
+    ctx.fillText(text, right, chartArea.top - 3);
     free = right - width - textGap;
   }
   ctx.restore();

@@ -122,7 +122,8 @@ public struct LearningStore: Sendable {
         -> [String: [FeedbackRecord]]
     {
         guard let tenant = keys.first?.tenant else { return [:] }
-        let source = "SELECT *, ''::text AS name FROM task_feedback" + (includesNamed ? " UNION ALL TABLE task_scores" : "")
+        let source =
+            "SELECT *, ''::text AS name FROM task_feedback" + (includesNamed ? " UNION ALL TABLE task_scores" : "")
         let statement = PostgresStatement(
             "SELECT * FROM (\(source)) s WHERE tenant = $1 AND task_id = ANY ($2)",
             [.text(tenant.storable), .textArray(keys.map(\.id))])

@@ -11,7 +11,7 @@ import { Time } from "../../components/Values";
 import { capitalised, count, dateTime, dollars, duration, none, percent, plural } from "../../format";
 import { navigate, useLocation, withQuery } from "../../router";
 import { RollBackButton } from "../versions/DeployButtons";
-import { type Measure, measuresOf, type Totals } from "./measures";
+import { frequentScores, type Measure, measuresOf, type Totals } from "./measures";
 import { bucketMilliseconds, changeText, seriesName, TrendCharts, type Trends } from "./TrendCharts";
 
 const month = { id: "30d", label: "30 days", bucket: "day", buckets: 30 } as const;
@@ -101,8 +101,8 @@ function Report({ trends }: { trends: Trends }): ReactElement {
 }
 
 function Summary({ totals }: { totals: Totals }): ReactElement {
-  const { runs, failures, duration_seconds, scores } = totals;
-  const score = scores.find(({ name }) => name === "overall") ?? scores[0];
+  const { runs, failures, duration_seconds } = totals;
+  const [score] = frequentScores(totals);
   return (
     <Stats>
       <Stat label="Runs" value={count(runs)} />

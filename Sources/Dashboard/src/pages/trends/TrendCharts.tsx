@@ -7,6 +7,8 @@ import { measuresOf, runs } from "./measures";
 export type Trends = Schemas["AgentTrends"];
 
 export const bucketMilliseconds = { minute: 60_000, hour: 3_600_000, day: 86_400_000 };
+const shownSeries = 12;
+// They repeat, because versions follow each other in time.
 const colours = ["chart-1", "chart-2", "chart-3", "chart-4", "chart-other"];
 const labelFormats: Record<Trends["bucket"], Intl.DateTimeFormatOptions> = {
   minute: { hour: "numeric", minute: "2-digit" },
@@ -37,7 +39,7 @@ export function TrendCharts({ trends }: { trends: Trends }): ReactElement {
   }));
   const newest = [...all]
     .sort((one, other) => Math.max(...one.buckets.keys()) - Math.max(...other.buckets.keys()))
-    .slice(-colours.length);
+    .slice(-shownSeries);
   const shown = all.filter((series) => newest.includes(series));
   const note = shown.length < all.length && `The newest ${shown.length} of ${all.length} ${trends.split}s.`;
   return (
@@ -53,7 +55,7 @@ export function TrendCharts({ trends }: { trends: Trends }): ReactElement {
             format={measure.format}
             series={shown.map(({ name, buckets }, place) => ({
               name,
-              colour: colours[place] ?? "chart-other",
+              colour: colours[place % colours.length] ?? "chart-other",
               values: labels.map((_, index) => {
                 const bucket = buckets.get(index);
                 return bucket ? measure.value(bucket) : null;

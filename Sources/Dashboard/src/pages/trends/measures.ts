@@ -18,16 +18,19 @@ function perRun(field: "failures" | "tokens" | "cost_usd"): Measure["value"] {
 
 export const runs: Measure = { title: "Runs", value: (totals) => totals.runs, format: count };
 
+export function frequentScores({ scores }: Totals): Totals["scores"] {
+  return [...scores].sort((one, other) => other.count - one.count).slice(0, shownScores);
+}
+
 /** The measures of runs, and the most frequent scores. */
-export function measuresOf({ scores }: Totals): Measure[] {
-  const frequent = [...scores].sort((one, other) => other.count - one.count).slice(0, shownScores);
+export function measuresOf(all: Totals): Measure[] {
   return [
     runs,
     { title: "Failures", value: perRun("failures"), format: percent },
     { title: "Median duration", value: (totals) => totals.duration_seconds.p50, format: duration },
     { title: "Tokens per run", value: perRun("tokens"), format: (value) => count(value && Math.round(value)) },
     { title: "Cost per run", value: perRun("cost_usd"), format: dollars },
-    ...frequent.map(({ name }) => ({
+    ...frequentScores(all).map(({ name }) => ({
       title: `Score: ${name}`,
       value: (totals: Totals) => totals.scores.find((score) => score.name === name)?.mean ?? null,
       format: percent,
