@@ -32,6 +32,21 @@ export interface ResumeOptions {
   dropMessages?: readonly string[];
 }
 
+export interface BacktestOptions {
+  budgetUsd: number;
+  taskIds?: readonly string[];
+  /** A time, or a duration such as `7d`. */
+  since?: Date | string;
+  limit?: number;
+  version?: string;
+  model?: string;
+  prompt?: string;
+  scorer?: string;
+  /** Stops waiting. The backtest goes on. */
+  signal?: AbortSignal;
+}
+
+const BACKTEST_POLL_SECONDS = 0.5;
 const EVENTS_IDLE_SECONDS = 45;
 /** A move waits for a worker's dry replay. */
 const MOVE_SECONDS = 90;
@@ -112,6 +127,16 @@ export class Client {
     return this.#connection.read(`${taskPath(taskId)}/export`);
   }
 
+  /** Replays an agent's recorded tasks with a change, and returns the ended backtest with its runs. */
+  async backtest(agent: string, { signal, ...options }: BacktestOptions): Promise<Json> {
+    let backtest = await this.#connection.call("POST", "/backtests", once({ agent, ...options }));
+    while (backtest.status === "running") {
+      await sleep(BACKTEST_POLL_SECONDS, signal);
+      backtest = await this.#connection.read(`/backtests/${backtest.backtest_id}`);
+    }
+    return backtest;
+  }
+
   /** What a worker's agent has returned. A plan of several steps needs `step`. */
   async data<Data = Json>(taskId: string, options: { step?: string } = {}): Promise<Data> {
     return this.#connection.read(`${taskPath(taskId)}/data${strongQuery(options)}`);
@@ -126,6 +151,7 @@ export class Client {
       const page = await this.#connection.read(`${taskPath(taskId)}/journal${strongQuery({ kind, cursor })}`);
       for (const entry of page.entries) {
         entry.prompt &&= entry.prompt.map((id: string) => page.messages[id] ?? null);
+        entry.tools &&= entry.tools.map((id: string) => page.tools[id] ?? null);
         entries.push(entry);
       }
       cursor = page.next_cursor;

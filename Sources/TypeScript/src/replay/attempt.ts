@@ -5,6 +5,7 @@ import { Interrupted } from "../errors.ts";
 import { type Lease, NoRoomForChild } from "../transport/lease.ts";
 import type { ErrorClasses } from "../values/stored-errors.ts";
 import { digest } from "../values/text.ts";
+import type { Backtest } from "./backtest.ts";
 import { CaughtErrors } from "./caught-errors.ts";
 import { History } from "./history.ts";
 import type { Slots } from "./slots.ts";
@@ -55,6 +56,7 @@ export class Attempt {
   readonly calls = new Set<Call>();
   readonly ended: Promise<Ending>;
   top?: Level;
+  backtest?: Backtest;
   ending?: Ending;
   callCount = 0;
   /** The running requests that are no calls, such as those for a model. */
@@ -76,7 +78,8 @@ export class Attempt {
   }
 
   openLevel(call?: Call): Level {
-    return new Level(call, new StoredPath(this.history.callsOf(call ? `${call.name}/` : "")), {
+    const stored = this.backtest ? [] : this.history.callsOf(call ? `${call.name}/` : "");
+    return new Level(call, new StoredPath(stored), {
       version: this.version,
       isOpen: () => !this.ending,
       isBusy: () => this.requests > 0,

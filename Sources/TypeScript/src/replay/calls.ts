@@ -25,6 +25,8 @@ export interface Operation {
   key?: Key;
   /** The name and source text of a keyed checkpoint. */
   source?: string;
+  /** What a backtest shows of a call without a record. */
+  arguments?: unknown;
   /** Whether the next call of this name may begin before this one has finished. */
   mayOverlap?: boolean;
   /** Called synchronously, unless the call is replayed. */
@@ -114,6 +116,7 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
   const { branch, entry, origin } = call;
   const { level } = branch;
   if (!level.admitsCalls) return drop(attempt, call);
+  if (attempt.backtest) return attempt.backtest.perform(call, operation);
   const errors = attempt.caught.before(branch, call.beganAt, origin.run.name);
   attempt.stream.release([level.part]);
   if (entry && !entry.pending) {

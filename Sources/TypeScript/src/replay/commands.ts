@@ -25,6 +25,10 @@ export class Command implements calls.Operation {
     this.#fields = parse(stringify(fields, `"${label}"`));
   }
 
+  get arguments(): unknown {
+    return this.#fields;
+  }
+
   outcomeOf({ value }: calls.Content): Outcome {
     return { value: value?.task_id };
   }

@@ -20,6 +20,9 @@ export interface Notes {
   lastMessage?: string;
   /** The name of the record with the items that a nested checkpoint has emitted. */
   items?: string;
+  /** In a recorded step: the digest of the option `input` with the name, and the option `readOnly`. */
+  input?: string;
+  isReadOnly?: boolean;
   /** The function has returned `undefined`. */
   isVoid?: boolean;
   /** The function has failed without reading its idempotency key. */

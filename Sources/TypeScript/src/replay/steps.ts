@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Cancelled, Interrupted, NonRetryableError, RetryLater } from "../errors.ts";
 import { type Json, RawJson } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
-import { clean, uuidOf } from "../values/text.ts";
+import { clean, digestOfValue, uuidOf } from "../values/text.ts";
 import { fromTyped, toTyped } from "../values/typed.ts";
 import type { Attempt } from "./attempt.ts";
 import { awaitUnawaited, type Body, runBody } from "./branches.ts";
@@ -35,6 +35,10 @@ export interface StepOptions {
   retry?: RetryPolicy;
   /** Marks the checkpoint as a call of this tool in the task's trace. */
   tool?: string;
+  /** The function has no effect, so a backtest may call it. */
+  readOnly?: boolean;
+  /** The data that the function uses. A backtest gives a call only a record with equal input, or with its key. */
+  input?: unknown;
 }
 
 /** The key of the checkpoint whose function has this branch, or else that of the step. */
@@ -47,9 +51,11 @@ export class Step implements calls.Operation {
   readonly label: string;
   readonly key: Key | undefined;
   readonly source: string | undefined;
+  /** The digest of the option, if the step is recorded. */
+  readonly input: string | undefined;
   readonly #attempt: Attempt;
   readonly #body: Body;
-  readonly #options: StepOptions;
+  readonly options: StepOptions;
 
   constructor(attempt: Attempt, label: string, body: Body, options: StepOptions, source: string) {
     this.label = label;
@@ -57,7 +63,14 @@ export class Step implements calls.Operation {
     this.source = options.key === undefined ? undefined : label + source;
     this.#attempt = attempt;
     this.#body = body;
-    this.#options = options;
+    this.options = options;
+    if (!attempt.lease.job.recorded || !("input" in options)) return;
+    const subject = `the input of "${label}"`;
+    this.input = digestOfValue([options.tool ?? label, toTyped(options.input ?? null, subject)], subject);
+  }
+
+  get arguments(): unknown {
+    return this.options.input;
   }
 
   outcomeOf({ value, notes }: calls.Content): Outcome {
@@ -68,23 +81,24 @@ export class Step implements calls.Operation {
     const attempt = this.#attempt;
     const { lease } = attempt;
     const { order } = call.branch.level;
+    if (lease.job.recorded) Object.assign(call.notes, { input: this.input, isReadOnly: this.options.readOnly });
     // A function that may have had its effect runs again, so that the agent learns what it must undo.
     const isInDoubt = call.entry && !call.entry.notes.hadNoEffect;
     const isCancelled = (): boolean => lease.isCancelling && !call.isCompensating && !isInDoubt;
-    if (!call.entry && !isCancelled() && (attempt.version || lease.job.cancel_grace_seconds)) {
+    if (!call.entry && !isCancelled() && (attempt.version || lease.job.cancel_grace_seconds || lease.job.recorded)) {
       await lease.write("checkpoint", { ...calls.fieldsOf(call), pending: true }, `the checkpoint "${call.name}"`);
     }
     if (attempt.ending) return;
     const content = isCancelled()
       ? { error: calls.describeError(attempt, new Cancelled()), notes: call.notes }
-      : await this.#callWithRetries(call);
+      : await this.callWithRetries(call);
     if (content) await order.commit(() => this.#store(call, content));
   }
 
   /** Returns nothing if the attempt ends before the outcome is known. */
-  async #callWithRetries(call: Call): Promise<calls.Content | undefined> {
+  async callWithRetries(call: Call): Promise<calls.Content | undefined> {
     const attempt = this.#attempt;
-    const { attempts = 3, backoffSeconds = 1, maxBackoffSeconds = 60, on } = this.#options.retry ?? { attempts: 1 };
+    const { attempts = 3, backoffSeconds = 1, maxBackoffSeconds = 60, on } = this.options.retry ?? { attempts: 1 };
     call.hasRetryPolicy = attempts > 1;
     for (let tries = 1; ; tries++) {
       const level = attempt.openLevel(call);
@@ -101,7 +115,7 @@ export class Step implements calls.Operation {
         await sleep(POLL_MILLISECONDS);
       }
       if (attempt.ending) return undefined;
-      attempt.stream.discard(level.part);
+      if (!attempt.backtest) attempt.stream.discard(level.part);
     }
   }
 
@@ -110,6 +124,7 @@ export class Step implements calls.Operation {
     call.inner = level;
     const outcome = await awaitUnawaited(attempt, level, await runBody(attempt, level.root, this.#body));
     if (!outcome) return undefined;
+    if (attempt.backtest && "value" in outcome) await attempt.backtest.order.drain(level);
     call.inner = undefined;
     level.isOpen = false;
     if (level.callCount === 0) return outcome;
@@ -135,7 +150,7 @@ export class Step implements calls.Operation {
     }
     if (level.root.message !== notes.message) notes.lastMessage = level.root.message;
     if (call.branch.level.call) notes.items = await this.#recordItems(level);
-    else attempt.stream.end(level.part, call.name);
+    else if (!attempt.backtest) attempt.stream.end(level.part, call.name);
     return content;
   }
 
@@ -152,7 +167,7 @@ export class Step implements calls.Operation {
   async #store(call: Call, content: calls.Content): Promise<Delivery> {
     const attempt = this.#attempt;
     const { level } = call.branch;
-    const fields = { started: call.started, tool: this.#options.tool && clean(this.#options.tool, TOOL_BYTES) };
+    const fields = { started: call.started, tool: this.options.tool && clean(this.options.tool, TOOL_BYTES) };
     if (!content.error || !level.isRetried) {
       await calls.store(attempt, call.name, content, fields);
       return calls.stored(attempt, call, this, content);

@@ -58,6 +58,7 @@ export class Stream {
   }
 
   emit(part: Part, value: unknown): void {
+    if (this.#lease.job.backtest) return;
     let whole = value;
     if (typeof value === "string") {
       const text = part.surrogate + value;

@@ -76,6 +76,10 @@ export class Wait implements calls.Operation {
     this.#convert = convert;
   }
 
+  get arguments(): unknown {
+    return this.#conditions;
+  }
+
   outcomeOf({ value }: calls.Content, call: Call): Outcome {
     if (value.kind === "cancelled") {
       this.#attempt.lease.isCancelling = true;

@@ -26,6 +26,8 @@ export interface Job {
   cancel_grace_seconds?: number;
   cancelling?: boolean;
   dry_replay?: boolean;
+  recorded?: boolean;
+  backtest?: { backtest_id: string; model_checkpoints: string[] };
   has_checkpoints?: boolean;
   deferred?: boolean;
   conversation?: { public?: boolean; start?: TurnStart; history_tail?: Json[] } | null;

@@ -22,6 +22,7 @@ export interface TaskFields {
   deadlineSeconds?: number;
   onDeadline?: "fail" | "cancel";
   maxAttempts?: number;
+  tags?: readonly string[];
   concurrencyKey?: string;
   concurrencyLimit?: number;
   secret?: string;

@@ -36,7 +36,8 @@ export function completionOf(attempt: Attempt, ending: Ending, turn: Turn | unde
   switch (ending.kind) {
     case "result": {
       const { data, report } = ending.value instanceof Result ? ending.value : new Result(ending.value);
-      return { ...report, result: data ?? null, conversation: turn?.change() };
+      const replay = attempt.backtest && { ...attempt.backtest.report(true), outcome: "matches" };
+      return { ...report, result: data ?? null, conversation: turn?.change(), replay };
     }
     case "failure":
       return attempt.lease.job.dry_replay ? failedReplay(attempt, ending.error) : failure(attempt, ending.error);
@@ -71,8 +72,9 @@ function failure(attempt: Attempt, error: unknown): object {
 }
 
 function failedReplay(attempt: Attempt, error: unknown): object {
-  if (decisiveOf(error) instanceof Cancelled) return matchingReplay(attempt);
-  return { replay: { outcome: error instanceof Diverged ? "diverged" : "failed", message: messageOf(attempt, error) } };
+  if (decisiveOf(error) instanceof Cancelled && !attempt.backtest) return matchingReplay(attempt);
+  const outcome = error instanceof Diverged ? "diverged" : "failed";
+  return { replay: { ...attempt.backtest?.report(false), outcome, message: messageOf(attempt, error) } };
 }
 
 function matchingReplay({ top, history, calls }: Attempt): object {

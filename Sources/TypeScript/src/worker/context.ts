@@ -18,7 +18,7 @@ import type { LogLevel } from "./log.ts";
 import * as operations from "./operations.ts";
 import { branchOf, keyOf, type Place, refuse, runAt, runningPlace } from "./place.ts";
 import { TaskContext } from "./task-context.ts";
-import { describeToolCall } from "./tool-calls.ts";
+import { describeToolCall, plainInput } from "./tool-calls.ts";
 import { readUpload, saveUpload } from "./uploads.ts";
 
 const PROGRESS_BYTES = 500;
@@ -115,7 +115,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     const body = turn ? (branch: Branch): Promise<Value> => turn.watching(() => run(branch)) : run;
     return this.#perform(() => {
       if (typeof action !== "function") throw new NonRetryableError(`ctx.step("${name}", …) needs a function`);
-      operations.checkOptions("ctx.step", options, ["key", "retry", "tool"]);
+      operations.checkOptions("ctx.step", options, ["key", "retry", "tool", "readOnly", "input"]);
       operations.checkOptions("retry", options.retry ?? {}, ["attempts", "backoffSeconds", "maxBackoffSeconds", "on"]);
       return new Step(this.#attempt, labelOf(name), body, options, String(action));
     });
@@ -135,7 +135,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     { public: isPublic = false, ...options }: StepOptions & { public?: boolean } = {},
   ): Promise<Value> {
     const described: Action<Value> = (ctx) => describeToolCall(ctx.#place, name, input, isPublic, () => action(ctx));
-    return this.step(name, described, { tool: name, ...options });
+    return this.step(name, described, { tool: name, input: plainInput(input), ...options });
   }
 
   /** False while a replay is in the part that was stored without this call, and true from then on. */

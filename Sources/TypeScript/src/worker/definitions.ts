@@ -22,6 +22,8 @@ export interface AgentOptions {
   /** Deletes a conversation this long after its last turn. */
   idleSeconds?: number;
   replayModelCalls?: boolean;
+  /** How long its completed tasks can be backtested. */
+  recordDays?: number;
   /** The types of its children, besides the agents of its queue. */
   childTaskTypes?: readonly string[];
   /** How long it may compensate after a cancellation. */
@@ -43,6 +45,11 @@ export async function createAgent(transport: Transport, { definition }: Agent, l
   if (!existing) return;
   if (existing.queue === definition.queue) {
     check(definition, existing, [...JOB_OPTIONS, "child_task_types"]);
+    if (definition.record_days && !existing.record_days) {
+      logger?.warn(
+        `the agent ${id} is not recorded; run amas agents change ${id} --record-days ${definition.record_days}`,
+      );
+    }
   } else {
     const remedy = `amas agents change ${id} --queue ${definition.queue}`;
     logger?.warn(`the agent ${id} is not in this worker's queue, so the worker gets none of its steps; run ${remedy}`);

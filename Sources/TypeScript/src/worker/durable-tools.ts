@@ -6,11 +6,13 @@ import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
 import type { Context } from "./context.ts";
 import { branchOf } from "./place.ts";
-import { describeToolCall } from "./tool-calls.ts";
+import { describeToolCall, plainInput } from "./tool-calls.ts";
 
 export interface DurableToolsOptions<Name = string> {
   /** The tools whose input and result the holder of a conversation token sees. */
   public?: readonly Name[];
+  /** The tools without effects, which a backtest may call. */
+  readOnly?: readonly Name[];
   retry?: RetryPolicy;
 }
 
@@ -36,7 +38,12 @@ export function durableTools<Tools extends Record<string, object>>(
     const run = (): Promise<unknown> => lastOf(tool.execute(input, details));
     const described = ({ place }: Context): Promise<unknown> => describeToolCall(place, name, input, isPublic, run);
     try {
-      return await ctx.step(label, ctx.isPublic ? described : run, { tool: name, retry: options.retry });
+      return await ctx.step(label, ctx.isPublic ? described : run, {
+        tool: name,
+        retry: options.retry,
+        input: plainInput(input),
+        readOnly: options.readOnly?.includes(name),
+      });
     } catch (error) {
       // The SDK gives every error to the model, and goes on.
       if (error instanceof Cancelled) {

@@ -41,7 +41,8 @@ export class ModelCalls {
     if (attempt.ending && !branch.level.call) throw new Interrupted("the attempt has ended");
     attempt.caught.markHandled(attempt.caught.before(branch, tick(), undefined));
     const response = await this.#send(branch, request);
-    if (response.status !== 409 || !attempt.lease.job.dry_replay) return response;
+    attempt.backtest?.noteModelCall(branch.level, response.headers.has("x-amas-replayed"));
+    if (response.status !== 409 || attempt.backtest || !attempt.lease.job.dry_replay) return response;
     await branch.level.order.afterReplay("a model call that has no stored response", true);
     attempt.end({ kind: "end of dry replay" });
     throw new Interrupted("the dry replay has ended");
@@ -58,7 +59,8 @@ export class ModelCalls {
       const body = new Uint8Array(await request.arrayBuffer());
       const headers = Object.fromEntries(request.headers);
       headers.authorization ??= `Bearer ${attempt.lease.job.lease}`;
-      if (attempt.lease.job.replay_model_calls) onFailure = this.#label(branch, headers, body);
+      const { job } = attempt.lease;
+      if (job.replay_model_calls || job.recorded) onFailure = this.#label(branch, headers, body);
       const path = `/v1/${request.url.slice(base.length)}`;
       const signal = anyOf(request.signal, attempt.lease.signal);
       const response = await attempt.lease.transport.callModel({ method: request.method, path, headers, body, signal });

@@ -2,6 +2,7 @@
 
 import { Cancelled, Interrupted, NonRetryableError } from "../errors.ts";
 import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
+import { Backtest } from "../replay/backtest.ts";
 import { awaitUnawaited, runBody } from "../replay/branches.ts";
 import { INTERNAL, trackCauses, withCause } from "../replay/causes.ts";
 import { Slots } from "../replay/slots.ts";
@@ -116,7 +117,7 @@ export class Runner {
 
   async #prepare(attempt: Attempt): Promise<Place> {
     const { lease } = attempt;
-    this.#announce(lease, `starts attempt ${lease.job.attempt}`);
+    this.#announce(lease, lease.job.backtest ? "starts a run of a backtest" : `starts attempt ${lease.job.attempt}`);
     if (lease.job.deferred) {
       const { parameters, inputs } = await lease.read("job", {});
       lease.job = { ...lease.job, parameters, inputs };
@@ -128,6 +129,7 @@ export class Runner {
       const running = places.getStore();
       return running?.attempt === attempt && running.branch.level !== attempt.top;
     };
+    if (lease.job.backtest) attempt.backtest = new Backtest(attempt);
     attempt.top = attempt.openLevel();
     return {
       branch: attempt.top.root,
@@ -151,7 +153,10 @@ export class Runner {
     if ("error" in outcome) throw outcome.error;
     if (place.models.cancellation) throw place.models.cancellation;
     await level.order.afterReplay("the end of the agent", true);
-    attempt.end(job.dry_replay ? { kind: "end of dry replay" } : { kind: "result", value: outcome.value });
+    if (attempt.backtest) await attempt.backtest.order.drain(level);
+    attempt.end(
+      job.dry_replay && !job.backtest ? { kind: "end of dry replay" } : { kind: "result", value: outcome.value },
+    );
   }
 
   async #report(attempt: Attempt, ending: Ending, place: Place | undefined): Promise<void> {
@@ -165,6 +170,7 @@ export class Runner {
       if (ending.kind === "failure" || !(error instanceof NonRetryableError)) throw error;
       return this.#report(attempt, { kind: "failure", error }, place);
     }
+    if (attempt.backtest) return this.#announce(lease, "has ended a run of a backtest");
     if (ending.kind !== "failure") return this.#announce(lease, ANNOUNCEMENTS[ending.kind]);
     if (decisiveOf(ending.error) instanceof Cancelled) return this.#announce(lease, "was cancelled");
     this.#announce(lease, ANNOUNCEMENTS.failure);

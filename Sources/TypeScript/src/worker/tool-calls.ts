@@ -1,6 +1,7 @@
 /** Describes tool calls in a task's stream, from which chats in browsers show them. */
 
-import { RawJson, stringify } from "../values/json.ts";
+import { inspect } from "node:util";
+import { parse, RawJson, stringify } from "../values/json.ts";
 import { clean, digest } from "../values/text.ts";
 import type { Place } from "./place.ts";
 
@@ -24,6 +25,15 @@ export async function describeToolCall<Value>(
   } catch (error) {
     emit({ type: "tool_result", failed: true });
     throw error;
+  }
+}
+
+/** A schema may have turned the input into objects that a checkpoint cannot store. */
+export function plainInput(input: unknown): unknown {
+  try {
+    return parse(stringify(input ?? null));
+  } catch {
+    return inspect(input, { depth: null, maxArrayLength: null, maxStringLength: null });
   }
 }
 

@@ -145,7 +145,8 @@ export class Worker {
       // With more agents than a claim can name, the worker takes any step, and releases those that it cannot run.
       agents: agents.size <= CLAIM_AGENTS ? [...agents.keys()] : undefined,
       conversations: [...agents.values()].some(({ definition }) => definition.conversation),
-      ...(this.version && { version: this.version, features: ["dry_replay"] }),
+      version: this.version || undefined,
+      features: ["dry_replay", "backtest"],
     };
   }
 

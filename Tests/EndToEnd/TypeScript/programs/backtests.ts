@@ -1,0 +1,152 @@
+/** Backtests of generated agents against random changes. The provider answers with the prompt's first letter. */
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client, durableTools, RetryLater, Worker } from "amas";
+
+const SEEDS = process.env.TEST_ALL === "yes" ? 100 : 12;
+const LEAVES = ["effect", "opaque", "error", "model", "model", "lookup", "hidden", "delay", "child"];
+const NODES = ["sequence", "sequence", "all", "race", "nested"];
+const client = new Client();
+const effects = [];
+
+function generator(seed) {
+  let state = seed * 7_919;
+  return (choices) => {
+    state = (state * 48_271) % 2_147_483_647;
+    return choices[(state >> 8) % choices.length];
+  };
+}
+
+function generate(choose, id) {
+  if (id.length > 2 || (id.length > 1 && choose([true, false]))) return { id, kind: choose(LEAVES) };
+  return { id, kind: choose(NODES), children: [..."abc"].map((name) => generate(choose, id + name)) };
+}
+
+function mutate(choose, node) {
+  if (!node.children) return choose([node, node, { ...node, kind: choose(LEAVES) }]);
+  const children = node.children.map((child) => mutate(choose, child));
+  return { ...node, children: choose([children, children, children.slice(1), children.toReversed()]) };
+}
+
+async function ask(ctx, question) {
+  const messages = [ctx.prompt, question].map((content) => ({ role: "user", content }));
+  const request = { method: "POST", headers: { "content-type": "application/json" } };
+  const body = JSON.stringify({ model: ctx.model, messages });
+  const response = await ctx.fetch(`${ctx.baseUrl}/chat/completions`, { ...request, body });
+  return (await response.json()).choices[0].message.content;
+}
+
+async function effect(ctx) {
+  if (ctx.place.attempt.lease.job.backtest) effects.push(ctx.taskId);
+  await sleep(Math.random() * 20);
+  return Math.random();
+}
+
+async function evaluate(ctx, { id, kind, children }, input) {
+  const inBranches = () => children.map((child) => ctx.branch(child.id, (ctx) => evaluate(ctx, child, input)));
+  const inSequence = async (ctx) => {
+    const values = [input];
+    for (const child of children) values.push(await evaluate(ctx, child, values.at(-1)));
+    return values;
+  };
+  const fail = async (ctx) => Promise.reject(new Error(String(await effect(ctx))));
+  const actions = {
+    effect: () => ctx.step("effect", effect, { input }),
+    opaque: () => ctx.step("opaque", effect),
+    error: () => ctx.step("error", fail, { key: id }).catch((error) => error.message),
+    model: () => ctx.step("model", (ctx) => ask(ctx, id), { readOnly: true }),
+    lookup: () => ctx.step("lookup", () => Math.random(), { readOnly: true, input }),
+    hidden: () => ctx.step("hidden", (ctx) => effect(ctx).then(() => ask(ctx, id)), { input }),
+    delay: () => ctx.delay(0.1),
+    child: async () => (await ctx.join([await ctx.spawn("child", { input })]))[0].id,
+    sequence: () => inSequence(ctx),
+    nested: () => ctx.step("nested", inSequence, { readOnly: true, input }),
+    all: () => Promise.all(inBranches()),
+    race: () => Promise.race(inBranches()),
+  };
+  await sleep(Math.random() * 4);
+  return actions[kind]();
+}
+
+async function generated(ctx) {
+  const { seed, program, isSilent } = ctx.parameters;
+  const value = await evaluate(ctx, ctx.prompt === "mutate" ? mutate(generator(seed), program) : program, 0);
+  if (seed % 2 && ctx.attempt === 1) throw new RetryLater("again", 0);
+  return isSilent ? null : value;
+}
+
+async function chat(ctx) {
+  const tools = durableTools(ctx, { pay: { execute: () => effect(ctx) } });
+  const letter = await ask(ctx, `${ctx.message} ${ctx.history.length}`);
+  await ctx.step("show", (ctx) => ctx.emit(letter), { readOnly: true });
+  ctx.history.append(letter);
+  return letter === "n" ? null : tools.pay.execute({ letter }, { toolCallId: ctx.prompt }).then(() => null);
+}
+
+const worker = new Worker("backtests", { logger: null, slots: 64, graceSeconds: 0, leaseSeconds: 60 });
+worker.agent("child", () => null);
+worker.agent("generated", generated, { prompt: "a", recordDays: 1 });
+worker.agent("chat", chat, { prompt: "a", recordDays: 1, conversation: true, replayModelCalls: true });
+worker.agent("last", () => null);
+const running = worker.run();
+after(() => Promise.all([worker.stop(), running]));
+while (!(await client.submit("last").catch(() => sleep(100))));
+
+async function backtest(agent, tasks, change = {}) {
+  const report = await client.backtest(agent, { taskIds: tasks.map(({ id }) => id), budgetUsd: 100, ...change });
+  assert.deepEqual(effects, []);
+  return report;
+}
+
+function outcomesOf({ runs }) {
+  return runs.map(({ outcome }) => outcome);
+}
+
+test("no effect runs, and an unchanged agent is the same and free", async () => {
+  const tasks = [];
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    tasks.push(await client.run("generated", { seed, program: generate(generator(seed), "r") }));
+  }
+  const [unchanged, ...changed] = await Promise.all(
+    ["a", "b", "mutate"].map((prompt) => backtest("generated", tasks, { prompt })),
+  );
+  assert.deepEqual([unchanged.runs.filter(({ outcome }) => outcome !== "same"), unchanged.spent_usd], [[], 0]);
+  for (const { runs, outcomes } of changed) {
+    assert.deepEqual(
+      runs.filter(({ outcome }) => outcome === "failed"),
+      [],
+    );
+    assert.ok(outcomes.diverged + outcomes.different > 0);
+  }
+});
+
+test("a changed answer decides the outcome by what follows it", async () => {
+  const cases = [
+    [["model"], false, "different"],
+    [["model", "lookup"], true, "same"],
+    [["model", "effect"], true, "diverged"],
+    [["model", "opaque"], true, "diverged"],
+    [["model", "child"], true, "diverged"],
+    [["hidden", "effect"], false, "hidden"],
+  ];
+  const run = ([kinds, isSilent]) => {
+    const children = kinds.map((kind) => ({ id: kind, kind }));
+    return client.run("generated", { isSilent, program: { kind: "sequence", children } });
+  };
+  const report = await backtest("generated", await Promise.all(cases.map(run)), { prompt: "b" });
+  assert.deepEqual(
+    outcomesOf(report),
+    cases.map((row) => row[2]),
+  );
+});
+
+test("a turn's tool gets its record under a new ID, but not with other input", async () => {
+  const conversation = client.conversation("chat", "one");
+  const turns = [await conversation.send("first"), await conversation.send("second")];
+  await client.wait(turns[1].id);
+  for (const [prompt, outcome] of Object.entries({ a: "same", again: "same", b: "diverged", no: "different" })) {
+    assert.deepEqual(outcomesOf(await backtest("chat", turns, { prompt })), [outcome, outcome], prompt);
+  }
+});
