@@ -21,6 +21,8 @@ package enum WorkerError: Error, Sendable {
     /// Another model call with the same idempotency key has stored its response first.
     case responseStoredByOtherCall
     case noFileStore
+    /// Why the run of a backtest cannot read its record.
+    case noRecord(String)
     case value(ValueStore.Failure)
     case payload(PayloadError)
     case read(RequestError)
@@ -39,7 +41,7 @@ package enum WorkerError: Error, Sendable {
         case .tooLarge, .write(.tooLarge): true
         case .staleLease, .modelCallClosed, .budgetExhausted, .budgetReserved, .invalid, .storedResponseDamaged,
             .responseStoredByOtherCall, .noFileStore, .value, .payload, .read, .write, .rejected, .unexpectedOutcome,
-            .dryReplay:
+            .dryReplay, .noRecord:
             false
         }
     }
@@ -55,7 +57,7 @@ package enum WorkerError: Error, Sendable {
             .rejected(.noCluster), .rejected(.invalid(field: "machine_version")):
             true
         case .staleLease, .modelCallClosed, .budgetExhausted, .budgetReserved, .tooLarge, .invalid,
-            .storedResponseDamaged, .value, .rejected, .dryReplay:
+            .storedResponseDamaged, .value, .rejected, .dryReplay, .noRecord:
             false
         }
     }

@@ -15,6 +15,7 @@ package final class WorkerPresence: Sendable {
         /// These are optional, because nodes of earlier releases do not report them.
         package var version: String?
         var supportsDryReplay: Bool?
+        var supportsBacktests: Bool?
         var isProtocolTwo: Bool?
         var supportsConversations: Bool?
 
@@ -25,6 +26,7 @@ package final class WorkerPresence: Sendable {
             agents = (1...WorkerPresence.agentsPerWorker).contains(claim.agents.count) ? claim.agents : nil
             version = claim.version.isEmpty ? nil : claim.version
             supportsDryReplay = claim.supportsDryReplay ? true : nil
+            supportsBacktests = claim.supportsBacktests ? true : nil
             isProtocolTwo = claim.isProtocolTwo
             supportsConversations = claim.supportsConversations
         }
@@ -128,14 +130,31 @@ package final class WorkerPresence: Sendable {
             job.task.key.tenant == tenant && job.record.queue == queue && job.record.lease.version == version
                 && (!withDryReplay || job.record.lease.supportsDryReplay)
         }
-        let deadline = ContinuousClock.now + Self.interval * 1.25
-        repeat {
-            if serves(queue, agent: agent, version: version, withDryReplay: withDryReplay, tenant: tenant)
+        return await withNextReports {
+            serves(queue, agent: agent, version: version, withDryReplay: withDryReplay, tenant: tenant)
                 || cluster.state.leasedReplays.contains(where: isHeld)
                 || cluster.state.leasedJobs.contains(where: isHeld)
-            {
-                return true
-            }
+        }
+    }
+
+    /// The same for a worker that can run a backtest.
+    package func findsWorker(for backtest: BacktestSpec, tenant: String) async -> Bool {
+        func fits(_ worker: Worker) -> Bool {
+            worker.tenant == tenant && worker.queues.contains(backtest.queue)
+                && worker.agents?.contains(backtest.agent) != false
+                && (backtest.version.isEmpty || worker.version == backtest.version)
+        }
+        return await withNextReports {
+            let known = state.withLock { $0.busy.union($0.seen.keys) }
+            return known.contains { $0.supportsBacktests == true && fits($0) }
+                || cluster.state.leasedReplays.contains { $0.backtestPlace != nil && fits(Worker(holding: $0)) }
+        }
+    }
+
+    private func withNextReports(_ isFound: () -> Bool) async -> Bool {
+        let deadline = ContinuousClock.now + Self.interval * 1.25
+        repeat {
+            if isFound() { return true }
             try? await Task.sleep(for: Self.interval / 8)
         } while ContinuousClock.now < deadline && !Task.isCancelled
         return false

@@ -1,4 +1,5 @@
 package import AgentRuntime
+import JSON
 import TextEncoding
 
 /// What a worker has returned, after redaction, and the forms in which a step's result can hold it.
@@ -13,7 +14,7 @@ package struct WorkerResult: Sendable {
     /// JSON.
     package let data: [UInt8]
     private let summary: String?
-    private let output: String?
+    let output: String?
     /// The start of the value, if that is a string.
     private let text: String?
     private let quality: Double
@@ -40,5 +41,15 @@ package struct WorkerResult: Sendable {
                 data: file == nil ? data : Array("null".utf8), file: file,
                 summary: headline.isEmpty ? "Completed by a worker." : headline, output: output, quality: quality)
         }
+    }
+}
+
+extension AgentResult.DataFile {
+    /// Nil unless the value of this result is in the file store.
+    package init?(inResult result: [UInt8]) {
+        guard let member = RawJSON.member("data_file", of: result),
+            let file = try? AgentJSON.decode(Self.self, from: member)
+        else { return nil }
+        self = file
     }
 }

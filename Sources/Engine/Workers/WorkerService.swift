@@ -21,6 +21,8 @@ package struct WorkerService: Sendable {
         replays = DryReplays(cluster: cluster)
     }
 
+    package var duties: [LeaderDuty] { [leases.duty, BacktestScores(cluster: cluster).duty] }
+
     /// Wakes waiting claims, and receives heartbeats and presence reports, until it is cancelled.
     package func run() async {
         let token = cluster.observe { [waiters, handOffs] batch in

@@ -12,13 +12,16 @@ import Workers
 
 /// All that a worker needs to run a step, or to continue it.
 struct JobDocument {
+    private static let newestFeatures = ["divergence", "tool_spans", "flush"]
+
     private let job: JobView
     /// Nil in an export.
     private let lease: LeaseToken?
-    private let instructions: Instructions?
-    private let features: [String]
-    private let agent: AgentSpec?
-    private let turn: (key: String, number: UInt32, isPublic: Bool)?
+    private var instructions: Instructions?
+    private var features: [String]
+    private var agent: AgentSpec?
+    private var backtest: (id: String, modelCheckpoints: [String])?
+    var turn: (key: String, number: UInt32, isPublic: Bool)?
     private let deadline: WallTime?
     private let budgetLeft: UInt64?
     /// The task's parameters, with the step's own on top.
@@ -40,15 +43,28 @@ struct JobDocument {
         }
         deadline = state.deadlineWall(of: record).map { WallTime(unsigned: $0) }
         instructions = state.instructions(ofStep: job.record.step, of: job.task)
-        features = state.supportsWorkerVersions ? ["divergence", "tool_spans", "flush"] : []
+        features = state.supportsWorkerVersions ? Self.newestFeatures : []
         budgetLeft = state.remainingBudget(of: key)?.left
         let hasNotes =
             record.stream.parts > 0 && !state.streamNotes(ofStep: job.record.step, of: key, in: 0..<1).isEmpty
         hasCheckpoints = hasNotes || (record.checkpoints > 0 && state.hasCheckpoints(key, step: job.record.step))
     }
 
+    /// Turns the job of a record into the run of a backtest.
+    mutating func describe(_ backtest: BacktestRecord, _ record: RecordedStep, in live: ClusterState) {
+        self.backtest = (id: backtest.name, modelCheckpoints: record.modelCheckpoints)
+        agent = live.agent(tenant: backtest.tenant, id: backtest.spec.agent)?.record.spec
+        features = Self.newestFeatures
+        var tested = Instructions()
+        tested.prompt = backtest.spec.prompt
+        tested.model = backtest.spec.model
+        instructions = tested
+    }
+
     /// Whether loading it may need the disk, PostgreSQL or the file store.
-    var mayBeLarge: Bool { hasCheckpoints || !job.plan.needs.isEmpty || !job.task.spec.dependsOn.isEmpty }
+    var mayBeLarge: Bool {
+        hasCheckpoints || !job.plan.needs.isEmpty || !job.task.spec.dependsOn.isEmpty || job.backtestPlace != nil
+    }
 
     /// - Parameter room: the bytes that the parameters and inputs may take before they are deferred. Nil: no limit.
     mutating func load(in state: ClusterState, _ tasks: TaskReader, _ values: ValueStore, within room: Int?)
@@ -89,7 +105,7 @@ struct JobDocument {
                 parameters.filter { !names.contains($0.name) } + members.map { ($0.name, text[$0.value.range]) }
         }
         for dependency in spec.dependsOn.compactMap({ TaskKey(tenant: key.tenant, id: $0) }) {
-            let task = try await tasks.dependency(dependency, in: state)
+            let task = try await tasks.dependency(dependency, in: backtest == nil ? state : tasks.cluster.state)
             if let result = task.result { inputs.append((dependency.id, result, dependency)) }
             for step in task.currentExecutions where task.currentExecutions.count > 1 && step.status == .completed {
                 if let result = step.result { inputs.append(("\(dependency.id)/\(step.stepID)", result, dependency)) }
@@ -129,7 +145,7 @@ struct JobDocument {
                 json.field("model", instructions?.model.isEmpty == false ? instructions?.model : ModelChoice.automatic)
                 json.field("deadline", deadline?.rfc3339)
                 json.field("budget_left_usd", decimal: budgetLeft, digits: 6)
-                json.field("traceparent", job.trace?.traceparent)
+                json.field("traceparent", backtest == nil ? job.trace?.traceparent : nil)
                 json.field("parameters", members: parameters)
                 json.field("inputs", members: inputs.map { ($0.name, $0.json) })
                 json.field(
@@ -149,6 +165,14 @@ struct JobDocument {
                         }
                     }
                 }
+                if let backtest {
+                    json.name("backtest")
+                    json.object { json in
+                        json.field("backtest_id", backtest.id)
+                        json.field("model_checkpoints", strings: backtest.modelCheckpoints)
+                    }
+                }
+                json.field("recorded", job.isRecorded)
                 json.field("deferred", isDeferred)
                 json.field("parent_id", spec.lineage.ancestors.first)
                 json.field("replay_model_calls", agent?.replayModelCalls == true)

@@ -22,7 +22,7 @@ extension Schemas {
         ),
         ("WorkName", underLease(["name": checkpointName])), ("WorkLog", underLease(["lines": logLines])),
         ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
-        ("Job", record(jobFields, optional: ["conversation": jobConversation])),
+        ("Job", record(jobFields, optional: ["conversation": jobConversation, "backtest": jobBacktest])),
         ("Jobs", record(["jobs": list(of: reference("Job"))])),
     ]
 
@@ -107,7 +107,12 @@ extension Schemas {
         record(["name": string, "subject": string, "details": ["type": "object"], "sequence": integer]))
 
     private static let replayOutcome = object(
-        ["outcome": word(WorkRoutes.replayOutcomes.keys.sorted()), "message": text(0...WorkRoutes.outputBytes)],
+        [
+            "outcome": word(WorkRoutes.replayOutcomes.keys.sorted()), "message": text(0...WorkRoutes.outputBytes),
+            "calls": boundedList(of: reportedCall, 0...WorkRoutes.reportedCalls),
+            "hidden": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
+            "skipped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
+        ],
         required: ["outcome"], isClosed: true)
 
     static let approvals: JSONValue = [
@@ -196,11 +201,10 @@ extension Schemas {
                 [
                     "anyOf": [
                         ["required": ["result"]], ["required": ["summary"]], ["required": ["output"]],
-                        ["required": ["quality"]],
+                        ["required": ["quality"]], ["required": ["replay"]],
                     ]
                 ],
                 ["required": ["error"]], ["required": ["approval"]], ["required": ["release"]], ["required": ["wait"]],
-                ["required": ["replay"]],
             ]
         ])
 
@@ -219,6 +223,6 @@ extension Schemas {
         "parent_id": nullable(string), "replay_model_calls": boolean, "cancel_grace_seconds": integer,
         "cancelling": boolean,
         "deferred": ["type": "boolean", "description": "The parameters and inputs were left out: call /work/job."],
-        "version": nullable(string), "dry_replay": boolean, "features": list(of: string),
+        "version": nullable(string), "dry_replay": boolean, "recorded": boolean, "features": list(of: string),
     ]
 }

@@ -108,7 +108,7 @@ extension WorkRoutes {
         let firstPart = fields.integer("parts_from", 0...Int64(StreamLimits.partsPerTask)).map { Int($0) }
         try fields.check()
         let step = try await readingLease(text, call)
-        let state = cluster.state
+        let state = try await recordedStep(of: step.job)?.state ?? cluster.state
         let approvals = try await StepApprovals(of: step.job, in: state, includesDecided: cursor == nil)
         var page: [(view: CheckpointView, json: [UInt8]?)] = []
         var bytes = 0
@@ -145,11 +145,12 @@ extension WorkRoutes {
         try fields.check()
         let step = try await readingLease(text, call)
         // Another node may have stored it a moment ago.
-        let state = try await newest()
+        let live = try await newest()
+        let state = try await recordedStep(of: step.job)?.state ?? live
         guard let stored = state.checkpoint(name, of: step.key, step: step.token.step),
             stored.details.contentCode == .value, !stored.isModelResponse
         else {
-            guard step.token.readableJob(in: state) != nil else { throw Problem(step.staleLease) }
+            guard step.token.readableJob(in: live) != nil else { throw Problem(step.staleLease) }
             throw Problem(.notFound, "the step has no value under this name")
         }
         guard stored.details.hasFile else { return .json(try await state.bytes(of: stored.value)) }

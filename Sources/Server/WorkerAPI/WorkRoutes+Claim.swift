@@ -54,6 +54,9 @@ extension WorkRoutes {
         let features = fields.texts("features", Self.featureBytes, atMost: Self.featuresPerClaim) ?? []
         // Every dry replay is for a version.
         command.supportsDryReplay = !command.version.isEmpty && features.contains("dry_replay")
+        command.supportsBacktests =
+            features.contains("backtest") && command.isProtocolTwo
+            && cluster.state.machineVersion >= ClusterState.backtestsSince
         command.supportsConversations = fields.flag("conversations") == true && command.isProtocolTwo
         try fields.check()
         if version == 3, !cluster.state.supportsBatches {
@@ -132,8 +135,11 @@ extension WorkRoutes {
         var claim = try await readClaim(call)
         guard claim.isProtocolThree else { throw .invalid("protocol", "must be 3 in a flush") }
         claim.isInFlush = true
-        let allowed = try authorized(claim, call)
+        var allowed = try authorized(claim, call)
         let worker = WorkerPresence.Worker(allowed, tenant: call.tenant)
+        // The flush must not wait for the record of a backtest.
+        allowed.supportsBacktests = false
+        claim.command.supportsBacktests = false
         workers.presence.claimBegins(worker)
         defer { workers.presence.claimEnds(worker) }
         let share = waiters.reserve(ClaimWaiters.Request(allowed, tenant: call.tenant, limit: claim.limit))
@@ -211,7 +217,9 @@ extension WorkRoutes {
             }
             do throws(Problem) {
                 let room = claim.command.isProtocolTwo ? Self.claimResponseBytes - bytes : nil
-                if claim.isInFlush, !job.task.spec.dependsOn.isEmpty {
+                if let run = try await self.document(ofRun: step, within: room) {
+                    document = run
+                } else if claim.isInFlush, !job.task.spec.dependsOn.isEmpty {
                     // The other results of the flush must not wait for PostgreSQL.
                     document.isDeferred = true
                 } else {
@@ -237,6 +245,7 @@ extension WorkRoutes {
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
         let step = try await readingLease(text, call)
+        if let run = try await self.document(ofRun: step, within: nil) { return .json(run.encoded()) }
         let state = cluster.state
         var document = JobDocument(step.job, lease: step.token, in: state)
         try await document.load(in: state, tasks, values, within: nil)
@@ -245,7 +254,8 @@ extension WorkRoutes {
 
     /// Fails a step whose inputs are lost, and postpones one whose inputs cannot be read now.
     private func giveUp(_ step: LeasedStep, because problem: Problem) async {
-        let message = "an input of the step cannot be read: \(problem.detail ?? "")"
+        let cause = problem.detail ?? ""
+        let message = step.job.backtestPlace == nil ? "an input of the step cannot be read: \(cause)" : cause
         guard !step.job.isDryReplay else {
             _ = try? await step.complete(.replay(.failed, message: message), at: clock())
             return

@@ -34,6 +34,14 @@ extension WorkRoutes {
             if case .failure(.diverged, _, _) = completion {
                 try cluster.state.require(version: ClusterState.workerVersionsSince, for: "error.diverged")
             }
+            if let replay = body["replay"], step.job.backtestPlace != nil {
+                try await completeRun(step, with: runReport(replay, completion))
+                return Answer(status: 204)
+            }
+            if case .result(_, let change) = completion {
+                guard body["replay"] == nil else { throw .invalid("replay", "can have a result only in a backtest") }
+                if step.job.isRecorded, step.job.task.spec.isTurn { try await recordTurn(step, changing: change) }
+            }
             record(lines, of: step)
             let ending = try await Problem.reporting { try await step.complete(completion, at: clock()) }
             reports.with(step.job.record.queue, ending.rawValue).increment()
@@ -56,12 +64,12 @@ extension WorkRoutes {
     private func completion(_ body: JSONNode, _ call: Call) throws(Problem) -> LeasedStep.Completion {
         let isResult = ["result", "summary", "output", "quality"].contains { body[$0] != nil }
         let others = ["error", "approval", "release", "wait", "replay"].filter { body[$0] != nil }
-        guard others.count + (isResult ? 1 : 0) == 1 else {
+        guard others.count + (isResult ? 1 : 0) == 1 || others == ["replay"] else {
             throw .invalid(
                 others.first ?? "result", "give exactly one of result, error, approval, wait, release and replay")
         }
         guard isResult || body["conversation"] == nil else { throw .invalid("conversation", "needs a result") }
-        if let replay = body["replay"] { return try replayOutcome(replay) }
+        if let replay = body["replay"], !isResult { return try replayOutcome(replay) }
         if let error = body["error"] { return try failure(error) }
         if let approval = body["approval"] { return .approval(try request(approval, call)) }
         var fields = BodyFields(body)
@@ -118,13 +126,27 @@ extension WorkRoutes {
     }
 
     private func replayOutcome(_ replay: JSONNode) throws(Problem) -> LeasedStep.Completion {
-        var fields = try replay.fields(["outcome", "message"], at: "replay")
+        var fields = try replay.fields(["outcome", "message", "calls", "hidden", "skipped"], at: "replay")
         let message = fields.text("message", 0...Self.outputBytes) ?? ""
         try fields.check(within: "replay")
         guard let outcome = replay["outcome"]?.stringValue.flatMap({ Self.replayOutcomes[$0] }) else {
             throw .invalid("replay.outcome", "must be matches, diverged or failed")
         }
         return .replay(outcome, message: redact(message).cut(toBytes: Limits.version1.messageBytes))
+    }
+
+    private func runReport(_ replay: JSONNode, _ completion: LeasedStep.Completion) throws(Problem) -> RunReport {
+        var report = RunReport()
+        if case .replay(let outcome, let message) = try replayOutcome(replay) {
+            report.outcome = outcome
+            report.message = message
+        }
+        if case .result(let result, let change) = completion {
+            report.result = result
+            report.change = change
+        }
+        try readDifferences(of: replay, into: &report)
+        return report
     }
 
     private func request(_ approval: JSONNode, _ call: Call) throws(Problem) -> ApprovalRequested {

@@ -1,6 +1,7 @@
 import APICore
 import APISupport
 import ClusterState
+import FoundationEssentials
 import JSON
 import Orchestration
 import SwiftProtobuf
@@ -17,7 +18,7 @@ struct TurnOpening {
 }
 
 extension WorkRoutes {
-    private struct LeasedTurn {
+    struct LeasedTurn {
         let conversation: ConversationRecord
         let turn: TurnRecord
         let state: ClusterState
@@ -25,14 +26,18 @@ extension WorkRoutes {
         var found: FoundConversation { FoundConversation(conversation, in: state) }
     }
 
-    private var conversations: ConversationReader { ConversationReader(context, journal: journal) }
+    var conversations: ConversationReader { ConversationReader(context, journal: journal) }
 
     /// `POST /api/v1/work/conversation`
     func readConversation(_ call: Call) async throws(Problem) -> Answer {
         var fields = try fields(of: call, known: ["lease"])
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
-        return try await start(of: leasedTurn(readingLease(text, call)))
+        let step = try await readingLease(text, call)
+        if let record = try await recordedStep(of: step.job) {
+            return .json([UInt8](try await recording(of: record).start))
+        }
+        return try await start(of: leasedTurn(step))
     }
 
     /// It has only what the node has itself, because a claim must not wait for PostgreSQL.
@@ -58,7 +63,7 @@ extension WorkRoutes {
         return opening
     }
 
-    private func start(of leased: LeasedTurn) async throws(Problem) -> Answer {
+    func start(of leased: LeasedTurn) async throws(Problem) -> Answer {
         let message = try await leased.state.bytes(of: leased.turn.message)
         let value = try await leased.state.bytes(of: leased.conversation.state)
         var unfinished: [[UInt8]] = []
@@ -84,12 +89,16 @@ extension WorkRoutes {
         let start = fields.integer("start", Int64(HistoryPage.starts.lowerBound)...Int64(HistoryPage.starts.upperBound))
         let limit = fields.integer("limit", 1...Int64(HistoryPage.requestedItems.upperBound)).map { Int($0) }
         try fields.check()
-        let leased = try await leasedTurn(readingLease(text, call))
+        let step = try await readingLease(text, call)
+        if let record = try await recordedStep(of: step.job) {
+            return try await history(before: record, start: Int(start ?? 0), limit: limit).answer
+        }
+        let leased = try leasedTurn(step)
         return try await HistoryPage.read(leased.found, start: Int(start ?? 0), limit: limit, with: conversations)
             .answer
     }
 
-    private func leasedTurn(_ step: LeasedStep) throws(Problem) -> LeasedTurn {
+    func leasedTurn(_ step: LeasedStep) throws(Problem) -> LeasedTurn {
         guard step.job.task.spec.isTurn else { throw .invalid("lease", "is not for a turn of a conversation") }
         let state = cluster.state
         // A later turn may have committed since the lease was checked.

@@ -13,7 +13,8 @@ extension WorkRoutes {
         let text = fields.requiredText("lease", Self.leaseBytes)
         let id = fields.requiredText("upload_id", 1...Limits.version1.identifierBytes)
         try fields.check()
-        let task = try await readingLease(text, call).job.task
+        let job = try await readingLease(text, call).job
+        let task = try await recordedStep(of: job)?.task ?? job.task
         guard task.spec.uploads.contains(id) else {
             throw Problem(.notFound, "the task does not name this upload as upload:ID in its target or in a parameter")
         }

@@ -33,6 +33,8 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     let spawned: Counter
     let handedSteps: Counter
     let divergences: DivergenceCounter
+    let records: RecordReader
+    let backtestRuns: CounterFamily
 
     package init(
         _ context: APIContext, workers: WorkerService, tasks: TaskReader, files: FileStore, journal: JournalRecorder,
@@ -49,6 +51,10 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         handedSteps = context.registry.counter(
             "amas_worker_hand_offs_total", help: "Steps that claims on this node got without a log entry of their own.")
         divergences = DivergenceCounter(context.registry)
+        records = RecordReader(cluster: context.cluster, journal: journal)
+        backtestRuns = context.registry.counters(
+            "amas_backtest_runs_total", help: "Runs of backtests that workers reported through this node, by outcome.",
+            labels: [.known("outcome", Schemas.backtestOutcomes)])
         values = ValueStore(files: files, vault: journal.policy.vault)
         reports = context.registry.counters(
             "amas_worker_reports_total", help: "Leases that workers ended through this node, by outcome.",

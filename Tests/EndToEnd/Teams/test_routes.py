@@ -3,6 +3,7 @@
 import itertools
 import json
 import re
+from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlencode
 
 import pytest
@@ -24,6 +25,7 @@ TASK_PARAMETERS = {
     "key_id",
     "name",
     "notification_id",
+    "backtest_id",
 }
 TEAM_PARAMETERS = TASK_PARAMETERS | {"agent_id", "queue", "integration_id", "server_name", "team"}
 BODIES = {
@@ -45,7 +47,7 @@ class World:
         self.other = Member(cluster, unique("team"))
         self.action = self.add_rule(self.other, unique("name"), outside)
         self.name = name = unique(MARKER if has_teams else "name")
-        owner.api("POST", "/agents", {"name": name, "queue": name})
+        owner.api("POST", "/agents", {"name": name, "queue": name, "record_days": 1})
         owner.api("POST", "/mcp/servers", {"name": name, "url": outside.url})
         owner.api("POST", "/secrets", {"name": MARKER, "value": "made-up", "host": "example.org"})
         owner.api("POST", "/schedules", {"name": MARKER, "cron": "@yearly", "task": {"title": MARKER, **CODE}})
@@ -67,6 +69,8 @@ class World:
             "delivery_id": [one["delivery_id"] for one in owner.api("GET", "/deliveries")["deliveries"]],
             "notification_id": [owner.api("GET", "/notifications")["notifications"][0]["notification_id"]],
             "query": [query["name"] for query in owner.api("GET", "/analytics/graph")["queries"]],
+            "backtest_id": [self.add_backtest()],
+            "number": ["0"],
             "tool_name": ["lookup"],
             "chat_id": [MARKER],
             **{
@@ -114,6 +118,17 @@ class World:
         (job,) = owner.claim(self.name, 30, worker=self.name, version=self.name, protocol=2)
         spawn = {"lease": job["lease"], "name": MARKER, "task": {"title": MARKER, "task_type": self.name}}
         return [*tasks, owner.api("POST", "/work/spawn", spawn)["value"]["task_id"]]
+
+    def add_backtest(self):
+        # A claim for another version announces a worker, and takes none of the waiting steps.
+        self.owner.api("PUT", f"/queues/{self.name}/deployment", {"version": self.name, "force": True})
+        body = {"agent": self.name, "task_ids": [self.tasks[1]], "budget_usd": 0, "version": "v2", "prompt": MARKER}
+        with ThreadPoolExecutor(1) as pool:
+            claim = pool.submit(self.owner.claim, self.name, 30, version="v2", protocol=2, features=["backtest"])
+            eventually(lambda: "v2" in self.owner.send("GET", f"/queues/{self.name}/versions").text, "the worker")
+            backtest = self.owner.api("POST", "/backtests", body)
+            assert claim.result()
+        return backtest["backtest_id"]
 
     def requests(self):
         """Yields (operation, method, path, the names of the path's parameters)."""
@@ -180,7 +195,7 @@ def test_no_route_shows_or_changes_the_objects_of_another_user(world):
         "notifications",
         "integration_events",
     }
-    assert {f"list_{name}" for name in lists} | {"read_graph", "read_task", "export_task"} <= showing
+    assert {f"list_{name}" for name in lists} | {"read_graph", "read_task", "export_task", "read_backtest"} <= showing
 
 
 def test_counts_leave_out_hidden_tasks(world):
@@ -189,6 +204,10 @@ def test_counts_leave_out_hidden_tasks(world):
         assert member.api("GET", "/analytics/tasks")["totals"]["count"] == count
         assert bool(member.api("GET", "/analytics/agents")["agents"]) == bool(count)
         assert bool(member.api("GET", "/agents/code_analysis")["figures"]["count"]) == bool(count)
+        assert member.api("GET", "/scores")["total"] == count
+    trends = "/agents/code_analysis/trends"
+    eventually(lambda: world.owner.api("GET", trends)["totals"]["runs"] == 1, "the trends")
+    assert world.other.api("GET", trends)["series"] == []
 
 
 def test_requests_cannot_refer_to_hidden_tasks(world):

@@ -24,6 +24,7 @@ extension ClusterState {
             if let known { retainInstructions(of: known, id: command.agentID) }
             record.instructionsRevision = currentRevision.rawValue
         }
+        if known != nil { recordChanges(to: command.spec, in: &record) }
         record.spec = command.spec
         record.revision = currentRevision.rawValue
         record.version = record.version == .max ? .max : record.version + 1
@@ -83,6 +84,7 @@ extension ClusterState {
         if spec.cancelGraceSeconds > limits.cancelGraceSeconds { return "spec.cancel_grace_seconds" }
         if spec.isConversation, spec.queue.isEmpty { return "spec.conversation" }
         if spec.idleSeconds > ConversationLimits.idleSeconds { return "spec.idle_seconds" }
+        if spec.recordDays > BacktestLimits.recordDays { return "spec.record_days" }
         if spec.model.utf8.count > limits.nameBytes { return "spec.model" }
         if spec.tools.count > limits.agentTools || (spec.tools + spec.mcpTools).isEmpty == spec.queue.isEmpty
             || !spec.tools.allSatisfy({ isName($0, limits.identifierBytes) })

@@ -168,6 +168,11 @@ extension ClusterState {
         case .taskMoved(let command): return apply(command)
         case .replayRequested(let command): return apply(command)
         case .replayReported(let command): return apply(command)
+        case .backtestRequested(let command):
+            let key = command.hasIdempotency ? command.idempotency : nil
+            return once(under: key, making: BacktestRecord.name(of: currentRevision.rawValue)) { $0.apply(command) }
+        case .backtestScored(let command): return apply(command)
+        case .backtestEnded(let command): return apply(command)
         case .streamsWritten(let command): return apply(command)
         case .approvalRequested(let command): return apply(command)
         case .commandsBatched(let command): return apply(command)

@@ -10,6 +10,7 @@ extension ClusterState {
         guard agent != nil || !plan.queue.isEmpty, !adoptStep(step, key, &record, spec) else { return }
         let place = record.bind(step, to: record.binding(ofStep: step)?.version ?? version, spec)
         record.bindings[place].instructionsRevision = agent?.record.instructionsRevision ?? 0
+        record.bindings[place].recordDays = agent?.record.spec.recordDays ?? 0
     }
 
     /// The steps keep their versions unless the resume names one, and take the current instructions when they start.

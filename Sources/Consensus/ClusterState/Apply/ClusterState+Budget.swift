@@ -13,26 +13,20 @@ public struct RemainingBudget: Sendable {
 /// Model calls that a task and its descendants make in parallel, through any nodes, share one budget (`design/state.md` 34).
 extension ClusterState {
     mutating func apply(_ command: BudgetReserved) -> Outcome {
+        if let replay = leasedReplay(of: command.holder), replay.job.hasBacktest {
+            return reserve(command, forRun: replay)
+        }
         guard case .valid(let key, var record, let spec) = claim(command.holder) else {
             return .rejected(.fenced(current: Epoch(0)))
         }
-        guard command.id != 0, let session = entry.session else { return .rejected(.invalid(field: "id")) }
         let job = record.jobs.firstIndex { $0.step == command.holder.step }
         var reservations = job.map { record.jobs[$0].lease.reservations } ?? record.reservations
-        let expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
-        if let known = reservations.firstIndex(where: { $0.id == command.id }) {
-            guard machineVersion >= Self.budgetSharesSince, command.microUsd == 0 else { return .done(count: 1) }
-            // The call is still running.
-            reservations[known].expiresAt = expiresAt
-            if let job {
-                record.jobs[job].lease.reservations = reservations
-            } else {
-                record.reservations = reservations
-            }
-            putTask(record, at: key)
-            return .done(count: 1)
-        }
-        guard let budget = remainingBudget(of: key), command.microUsd <= budget.left else {
+        let isKnown = reservations.contains { $0.id == command.id }
+        let outcome = reserve(command, among: &reservations, within: remainingBudget(of: key))
+        if case .rejected = outcome { return outcome }
+        if isKnown, machineVersion < Self.budgetSharesSince || command.microUsd != 0 { return outcome }
+        if let job { record.jobs[job].lease.reservations = reservations } else { record.reservations = reservations }
+        if outcome == .done(count: 0) {
             if let job { record.jobs[job].lease.isOverBudget = true }
             if spec.asksForBudget, let job {
                 // The worker first lets its other calls finish, and the request follows its report.
@@ -40,9 +34,23 @@ extension ClusterState {
             } else if spec.asksForBudget {
                 _ = askForBudget(covering: command.microUsd, forStep: command.holder.step, key, &record, spec)
             }
-            putTask(record, at: key)
-            return .done(count: 0)
         }
+        putTask(record, at: key)
+        return outcome
+    }
+
+    /// Adds the reservation to those of its lease, or extends it.
+    func reserve(
+        _ command: BudgetReserved, among reservations: inout [BudgetReservation], within budget: RemainingBudget?
+    ) -> Outcome {
+        guard command.id != 0, let session = entry.session else { return .rejected(.invalid(field: "id")) }
+        let expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
+        if let known = reservations.firstIndex(where: { $0.id == command.id }) {
+            // The call is still running.
+            reservations[known].expiresAt = expiresAt
+            return .done(count: 1)
+        }
+        guard let budget, command.microUsd <= budget.left else { return .done(count: 0) }
         reservations.removeAll { !isCurrent($0) }
         var reservation = BudgetReservation()
         reservation.id = command.id
@@ -54,8 +62,6 @@ extension ClusterState {
             return .rejected(.stale)
         }
         reservations.append(reservation)
-        if let job { record.jobs[job].lease.reservations = reservations } else { record.reservations = reservations }
-        putTask(record, at: key)
         return .done(count: 1)
     }
 
@@ -81,8 +87,10 @@ extension ClusterState {
     }
 
     /// What the running model calls of a task have reserved, in micro-dollars.
-    public func reservedBudget(of record: TaskRecord) -> UInt64 {
-        record.allReservations.filter(isCurrent).reduce(0) { $0.addingSaturated($1.microUsd) }
+    public func reservedBudget(of record: TaskRecord) -> UInt64 { reservedBudget(in: record.allReservations) }
+
+    func reservedBudget(in reservations: some Sequence<BudgetReservation>) -> UInt64 {
+        reservations.filter(isCurrent).reduce(0) { $0.addingSaturated($1.microUsd) }
     }
 
     private func isCurrent(_ reservation: BudgetReservation) -> Bool {

@@ -120,7 +120,8 @@ extension ClusterState {
     /// A new generation may have lost the record of what was sent, so nothing is sent until an operator resumes.
     mutating func pauseAutomation() {
         guard machineVersion >= Self.documentsSince else { return }
-        let document = tables.documents.rows.first { $0.key.documentName?.collection != DocumentName.writeReport }
+        let passive = [DocumentName.writeReport, DocumentName.comparison]
+        let document = tables.documents.rows.first { !passive.contains($0.key.documentName?.collection ?? "") }
         var tenant = document?.key.tenantAndName?.tenant
         for (key, row) in tables.tasks.rows where tenant == nil && !row.record.status.isTerminal {
             if !spec(of: key).automation.callbackURL.isEmpty { tenant = key.tenant }

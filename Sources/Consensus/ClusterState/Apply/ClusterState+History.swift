@@ -105,6 +105,7 @@ extension ClusterState {
         if !record.isResumable, !record.isFolded, indexes.outboxBytes > settings.admissionLimitBytes / Self.journalShare
         {
             dropUnwritten(checkpointRows(of: key, step: nil).map(\.key), of: key, &record)
+            for place in record.bindings.indices { record.bindings[place].recordDays = 0 }
             trimStream(of: key, &record, to: StreamLimits.bytesPerTaskUnderPressure)
         }
     }

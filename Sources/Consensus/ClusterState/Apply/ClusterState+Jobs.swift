@@ -16,7 +16,7 @@ extension ClusterState {
             else { continue }
             let lease = newLease(digest, for: command)
             // A user waits for a dry replay, so it goes before the queue's backlog.
-            if command.supportsDryReplay, startReplay(in: queues, for: filter, under: lease) {
+            if command.supportsDryReplay, startReplay(of: .dryReplay, in: queues, for: filter, under: lease) {
                 entry.newLeases.append(id)
                 claimed += 1
                 continue
@@ -26,7 +26,16 @@ extension ClusterState {
             while let task = found?.place.task, review(task) {
                 found = entry.movesLeft > 0 ? chooseJob(in: queues, for: filter) : nil
             }
-            guard let choice = found, mayStartWork else { break }
+            guard let choice = found, mayStartWork else {
+                // A backtest goes last and alone, because the response waits for its record.
+                if claimed == 0, command.supportsBacktests,
+                    startReplay(of: .backtest, in: queues, for: filter, under: lease)
+                {
+                    entry.newLeases.append(id)
+                    claimed = 1
+                }
+                break
+            }
             let next = choice.place
             if keepsJournal {
                 bytes += claimedBytes(of: next, by: command)

@@ -56,6 +56,7 @@ extension ClusterState {
     /// A dry replay notes what it has got in its own row, and leaves the task's rows as they are.
     private mutating func take(_ command: ModelResponseTaken, for replay: ReplayRecord) -> Outcome {
         guard isValid(command.caller, under: command.holder) else { return .rejected(.invalid(field: "caller")) }
+        if replay.job.hasBacktest { return takeRecorded(command, for: replay) }
         let step = replay.job.step
         guard let key = replay.task,
             let match = modelResponse(to: command.request, for: command.caller, of: key, step: step),

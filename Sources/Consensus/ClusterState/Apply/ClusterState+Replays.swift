@@ -15,7 +15,7 @@ extension ClusterState {
         replay.job = nextJob(forStep: command.step, of: task).record
         replay.job.kindCode = .dryReplay
         replay.job.version = command.version
-        replay.job.dueAt = currentRevision.rawValue
+        replay.job.dueAt = freeReplayKey
         replay.expiresAt = position.now.adding(milliseconds: limits.replayMilliseconds).microseconds
         guard hasReplayRoom(for: replay.job.user) else { return .rejected(.tooMany(limit: UInt64(limits.replays))) }
         putReplay(replay)
@@ -26,12 +26,26 @@ extension ClusterState {
         return .done(count: replay.job.dueAt)
     }
 
+    /// The entry's revision, unless runs of a backtest have taken it.
+    var freeReplayKey: UInt64 {
+        var key = currentRevision.rawValue
+        while replay(key) != nil { key &+= 1 }
+        return key
+    }
+
     /// Leases the oldest replay that the worker can run. Returns whether there was one.
-    mutating func startReplay(in queues: [BytesKey], for filter: JobFilter, under lease: Lease) -> Bool {
-        let firsts = queues.compactMap { queue in indexes.replays.first(in: queue) { filter.accepts($0, in: self) } }
+    mutating func startReplay(
+        of kind: JobKindCode, in queues: [BytesKey], for filter: JobFilter, under lease: Lease
+    ) -> Bool {
+        let firsts = queues.compactMap { queue in
+            indexes.replays.first(in: queue) { $0.kind == kind && filter.accepts($0, in: self) }
+        }
         guard let id = firsts.map(\.dueAt).min(), var replay = replay(id) else { return false }
         replay.job.lease = lease
         replay.job.lease.timeoutMilliseconds = lengthened(lease.timeoutMilliseconds, afterExpiries: replay.job.losses)
+        if kind == .backtest {
+            replay.expiresAt = position.now.adding(milliseconds: BacktestLimits.runMilliseconds).microseconds
+        }
         putReplay(replay)
         return true
     }
@@ -40,7 +54,9 @@ extension ClusterState {
         guard let replay = leasedReplay(of: command.holder) else { return .rejected(.fenced(current: Epoch(0))) }
         if case .UNRECOGNIZED = command.outcomeCode { return .rejected(.invalid(field: "outcome_code")) }
         guard command.message.utf8.count <= limits.messageBytes else { return .rejected(.invalid(field: "message")) }
-        endLease(of: replay, as: command.outcomeCode, message: command.message)
+        let report = command.hasBacktest ? command.backtest : nil
+        if let report, !isValid(report, at: replay.job.backtest) { return .rejected(.invalid(field: "backtest")) }
+        endLease(of: replay, as: command.outcomeCode, message: command.message, report: report)
         return .done(count: 1)
     }
 
@@ -55,9 +71,12 @@ extension ClusterState {
         return true
     }
 
-    private mutating func endLease(of replay: ReplayRecord, as outcome: ReplayOutcomeCode, message: String) {
+    private mutating func endLease(
+        of replay: ReplayRecord, as outcome: ReplayOutcomeCode, message: String, report: BacktestReport? = nil
+    ) {
         var replay = replay
         replay.taken = []
+        replay.madePaidCalls = false
         replay.outcomeCode = outcome
         if outcome == .undecided {
             replay.job.clearLease()
@@ -66,6 +85,12 @@ extension ClusterState {
             replay.expiresAt = position.now.adding(milliseconds: limits.replayOutcomeMilliseconds).microseconds
         }
         putReplay(replay)
+        guard replay.job.hasBacktest else { return }
+        if outcome == .undecided {
+            restartRun(at: replay.job.backtest)
+        } else {
+            endRun(at: replay.job.backtest, with: report ?? BacktestReport(failure: message))
+        }
     }
 
     func leasedReplay(of holder: StepHolder) -> ReplayRecord? {

@@ -51,12 +51,15 @@ extension ClusterState {
     }
 
     /// A run that ends or loses its node leaves no step running. Steps of workers outlive a node.
-    mutating func interruptSteps(of key: TaskKey, _ record: inout TaskRecord, onlyOfNode: Bool = false) {
+    mutating func interruptSteps(
+        of key: TaskKey, _ record: inout TaskRecord, onlyOfNode: Bool = false, hasFailed: Bool = false
+    ) {
         let running = stepRows(of: key).filter { $0.value.record.status == .running }
         for row in running where !onlyOfNode || row.value.record.nodeID != 0 {
             var step = row.value.record
             step.status = .interrupted
             step.completedWall = entry.wallTime
+            if hasFailed { recordVariant(in: &step, at: row.key, record, hasFailed: true) }
             putStep(step, at: row.key, of: &record)
         }
     }
@@ -67,7 +70,7 @@ extension ClusterState {
         result: Payload? = nil
     ) {
         precondition(status.isTerminal && !record.status.isTerminal, "a task ends once in a run")
-        interruptSteps(of: key, &record)
+        interruptSteps(of: key, &record, hasFailed: status == .failed)
         removeUploads(of: key)
         dropJobs(of: key, &record)
         endTurn(of: key, record, as: status)

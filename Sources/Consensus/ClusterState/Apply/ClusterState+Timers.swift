@@ -67,7 +67,9 @@ extension ClusterState {
         case .queueResumption(let key):
             changeQueue(key) { $0.resumeAt = 0 }
         case .replayExpiry(let key):
+            let expired = tables.replays[key]
             removeReplay(key)
+            if let expired, expired.job.hasBacktest, expired.outcomeCode == .undecided { expireRun(expired) }
         case .credentialExpiry(let key):
             removeCredential(key)
         case .documentExpiry(let key):

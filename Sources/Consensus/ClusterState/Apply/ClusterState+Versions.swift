@@ -121,8 +121,12 @@ extension ClusterState {
     public static let budgetSharesSince: UInt32 = 13
     /// A resume or an approval can change a task's budget, and children follow their parent's.
     public static let budgetChangesSince: UInt32 = 13
+    /// Scores have names, a step records what it ran with, and an agent records its changes.
+    public static let trendsSince: UInt32 = 13
     /// An API key can be bound to a team.
     public static let boundKeysSince: UInt32 = 13
+    /// Records of completed tasks, and backtests.
+    public static let backtestsSince: UInt32 = 13
 
     // MARK: Active features
 
@@ -135,5 +139,6 @@ extension ClusterState {
     public var supportsReservations: Bool { machineVersion >= Self.reservationsSince }
     public var supportsModelReplay: Bool { machineVersion >= Self.modelReplaySince }
     public var supportsTeams: Bool { machineVersion >= Self.teamsSince }
+    public var supportsTrends: Bool { machineVersion >= Self.trendsSince }
     public var supportsWorkerVersions: Bool { machineVersion >= Self.workerVersionsSince }
 }

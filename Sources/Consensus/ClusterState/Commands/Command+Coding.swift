@@ -31,8 +31,11 @@ extension Command {
         switch body {
         case .queueDeployed, .taskMoved, .replayRequested, .replayReported: ClusterState.workerVersionsSince
         case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
+        case .backtestRequested, .backtestScored, .backtestEnded: ClusterState.backtestsSince
+        case _ where body?.hasBacktestFields == true: ClusterState.backtestsSince
         case _ where body?.changesBudget == true: ClusterState.budgetChangesSince
         case _ where body?.hasControlFields == true: ClusterState.agentControlSince
+        case _ where body?.hasTaskTags == true: TaskTags.since
         case .commandsBatched: ClusterState.batchesSince
         case _ where hasHandOffFields: ClusterState.batchesSince
         case .historiesFolded, .historiesUnfolded: ClusterState.foldingSince
@@ -64,6 +67,8 @@ extension Command {
         case .secretChanged, .commitPinned: ClusterState.inputsSince
         case .submitTask(let command) where command.spec.namesInputs: ClusterState.inputsSince
         case .executeTask(let command) where command.archive.spec.namesInputs: ClusterState.inputsSince
+        case .feedbackGiven(let command) where !command.feedback.name.isEmpty || !command.feedback.named.isEmpty:
+            ClusterState.trendsSince
         case .feedbackGiven, .modelCheckpoint: ClusterState.learningSince
         case .submitTask(let command) where command.spec.hasConditions: ClusterState.learningSince
         case .executeTask(let command) where command.archive.spec.hasConditions: ClusterState.learningSince
@@ -215,6 +220,17 @@ extension Command.OneOf_Body {
             command.archive.spec.cancelsAtDeadline || !command.resumption.droppedMessages.isEmpty
         case .waitRequested(let command): command.wait.hasApproval || command.hasDetails || !command.subject.isEmpty
         case .checkpointSaved(let command): !command.cancelledChild.isEmpty
+        default: false
+        }
+    }
+
+    fileprivate var hasBacktestFields: Bool {
+        switch self {
+        case .agentDefined(let command): command.spec.recordDays > 0
+        case .jobsClaimed(let command): command.supportsBacktests
+        case .usageReported(let command): command.hasBacktest
+        case .modelResponseTaken(let command): !command.candidates.isEmpty
+        case .modelResponseSaved(let command): command.checkpoint.details.hasModelCall
         default: false
         }
     }

@@ -119,6 +119,10 @@ public struct Limits: Sendable {
     public var examples = 20_000
     /// Of the comment with a feedback score.
     public var commentBytes = 2_000
+    /// Named scores of one run (since 13).
+    public var scoresPerTask = 32
+    /// The newest deployments and changes of model and prompt that an agent keeps (since 13).
+    public var changesPerAgent = 100
 
     // MARK: Inputs (since 8)
 

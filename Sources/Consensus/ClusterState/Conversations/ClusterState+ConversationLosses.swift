@@ -238,6 +238,7 @@ extension ConversationRecord {
         lastCommittedTurn = head.lastCommittedTurn
         turnsWithCheckpoints = head.turnsWithCheckpoints.suffix(ConversationLimits.unfinishedTurns)
         historyStart = head.historyStart
+        lastReplacingTask = head.lastReplacingTask
         historyEnd = head.historyEnd
         expiresAt = head.expiresAt
         gaps = head.gaps

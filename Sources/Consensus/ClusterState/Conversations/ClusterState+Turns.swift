@@ -142,7 +142,10 @@ extension ClusterState {
     mutating func commitTurn(of key: TaskKey, _ change: ConversationChange) {
         guard var conversation = turn(of: key)?.conversation else { return }
         if change.hasState { conversation.state = keep(change.state) }
-        if change.replacesHistory { conversation.clearHistory() }
+        if change.replacesHistory {
+            conversation.clearHistory()
+            conversation.lastReplacingTask = key.id
+        }
         for item in change.items { appendHistoryItem(item, to: &conversation) }
         conversation.lastCommittedTurn = conversation.runningTurn
         putConversation(conversation)

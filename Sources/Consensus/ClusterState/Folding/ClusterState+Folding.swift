@@ -177,6 +177,6 @@ extension ClusterState {
     }
 
     private func replays(of key: TaskKey) -> [ReplayRecord] {
-        tables.replays.rows.map(\.value.record).filter { $0.task == key }
+        tables.replays.rows.map(\.value.record).filter { $0.task == key && !$0.job.hasBacktest }
     }
 }

@@ -1118,6 +1118,30 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .replayReported(newValue)}
   }
 
+  public var backtestRequested: BacktestRequested {
+    get {
+      if case .backtestRequested(let v)? = _storage._body {return v}
+      return BacktestRequested()
+    }
+    set {_uniqueStorage()._body = .backtestRequested(newValue)}
+  }
+
+  public var backtestScored: BacktestScored {
+    get {
+      if case .backtestScored(let v)? = _storage._body {return v}
+      return BacktestScored()
+    }
+    set {_uniqueStorage()._body = .backtestScored(newValue)}
+  }
+
+  public var backtestEnded: BacktestEnded {
+    get {
+      if case .backtestEnded(let v)? = _storage._body {return v}
+      return BacktestEnded()
+    }
+    set {_uniqueStorage()._body = .backtestEnded(newValue)}
+  }
+
   /// Who asked for this: becomes a record of the audit chain together with what came of it (since 7).
   public var act: Act {
     get {_storage._act ?? Act()}
@@ -1256,6 +1280,9 @@ public nonisolated struct Command: @unchecked Sendable {
     case taskMoved(TaskMoved)
     case replayRequested(ReplayRequested)
     case replayReported(ReplayReported)
+    case backtestRequested(BacktestRequested)
+    case backtestScored(BacktestScored)
+    case backtestEnded(BacktestEnded)
 
   }
 
@@ -2348,45 +2375,60 @@ public nonisolated struct UsageReported: Sendable {
   /// The reservation that the call had; 0 for none (since 12).
   public var reservation: UInt64 = 0
 
+  /// Books the call on this run instead of the task, with its duration (since 13).
+  public var backtest: BacktestPlace {
+    get {_backtest ?? BacktestPlace()}
+    set {_backtest = newValue}
+  }
+  /// Returns true if `backtest` has been explicitly set.
+  public var hasBacktest: Bool {self._backtest != nil}
+  /// Clears the value of `backtest`. Subsequent reads from it will return its default value.
+  public mutating func clearBacktest() {self._backtest = nil}
+
+  public var milliseconds: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _usage: StepUsage? = nil
+  fileprivate var _backtest: BacktestPlace? = nil
 }
 
 /// A report that a node keeps in its data directory for its next boot (since 13).
-public nonisolated struct PendingCost: Sendable {
+public nonisolated struct PendingCost: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var booking: Booking {
-    get {_booking ?? Booking()}
-    set {_booking = newValue}
+    get {_storage._booking ?? Booking()}
+    set {_uniqueStorage()._booking = newValue}
   }
   /// Returns true if `booking` has been explicitly set.
-  public var hasBooking: Bool {self._booking != nil}
+  public var hasBooking: Bool {_storage._booking != nil}
   /// Clears the value of `booking`. Subsequent reads from it will return its default value.
-  public mutating func clearBooking() {self._booking = nil}
+  public mutating func clearBooking() {_uniqueStorage()._booking = nil}
 
-  public var tenant: String = String()
+  public var tenant: String {
+    get {_storage._tenant}
+    set {_uniqueStorage()._tenant = newValue}
+  }
 
   public var report: UsageReported {
-    get {_report ?? UsageReported()}
-    set {_report = newValue}
+    get {_storage._report ?? UsageReported()}
+    set {_uniqueStorage()._report = newValue}
   }
   /// Returns true if `report` has been explicitly set.
-  public var hasReport: Bool {self._report != nil}
+  public var hasReport: Bool {_storage._report != nil}
   /// Clears the value of `report`. Subsequent reads from it will return its default value.
-  public mutating func clearReport() {self._report = nil}
+  public mutating func clearReport() {_uniqueStorage()._report = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _booking: Booking? = nil
-  fileprivate var _report: UsageReported? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 public nonisolated struct PendingCostList: Sendable {
@@ -2752,52 +2794,44 @@ public nonisolated struct Spending: Sendable {
 }
 
 /// An agent of the envelope's tenant, made or changed. The same definition again changes nothing.
-public nonisolated struct AgentDefined: @unchecked Sendable {
+public nonisolated struct AgentDefined: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// 1 to 64 of a-z, 0-9 and '_'.
-  public var agentID: String {
-    get {_storage._agentID}
-    set {_uniqueStorage()._agentID = newValue}
-  }
+  public var agentID: String = String()
 
   public var spec: AgentSpec {
-    get {_storage._spec ?? AgentSpec()}
-    set {_uniqueStorage()._spec = newValue}
+    get {_spec ?? AgentSpec()}
+    set {_spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {_storage._spec != nil}
+  public var hasSpec: Bool {self._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+  public mutating func clearSpec() {self._spec = nil}
 
   /// The agent's revision that was changed; 0 makes a new one.
-  public var observedRevision: UInt64 {
-    get {_storage._observedRevision}
-    set {_uniqueStorage()._observedRevision = newValue}
-  }
+  public var observedRevision: UInt64 = 0
 
-  public var requestedBy: String {
-    get {_storage._requestedBy}
-    set {_uniqueStorage()._requestedBy = newValue}
-  }
+  public var requestedBy: String = String()
 
   /// (since 7)
   public var idempotency: IdempotencyKey {
-    get {_storage._idempotency ?? IdempotencyKey()}
-    set {_uniqueStorage()._idempotency = newValue}
+    get {_idempotency ?? IdempotencyKey()}
+    set {_idempotency = newValue}
   }
   /// Returns true if `idempotency` has been explicitly set.
-  public var hasIdempotency: Bool {_storage._idempotency != nil}
+  public var hasIdempotency: Bool {self._idempotency != nil}
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
-  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
+  public mutating func clearIdempotency() {self._idempotency = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _spec: AgentSpec? = nil
+  fileprivate var _idempotency: IdempotencyKey? = nil
 }
 
 /// Tasks that name the agent keep their plan and fail where it asks for it.
@@ -3108,6 +3142,43 @@ public nonisolated struct QueueDeployed: Sendable {
   fileprivate var _idempotency: IdempotencyKey? = nil
 }
 
+/// The outcome counts the key of the new backtest's row (since 13).
+public nonisolated struct BacktestRequested: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var spec: BacktestSpec {
+    get {_storage._spec ?? BacktestSpec()}
+    set {_uniqueStorage()._spec = newValue}
+  }
+  /// Returns true if `spec` has been explicitly set.
+  public var hasSpec: Bool {_storage._spec != nil}
+  /// Clears the value of `spec`. Subsequent reads from it will return its default value.
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+
+  /// Only their tasks and steps are read.
+  public var runs: [BacktestRun] {
+    get {_storage._runs}
+    set {_uniqueStorage()._runs = newValue}
+  }
+
+  public var idempotency: IdempotencyKey {
+    get {_storage._idempotency ?? IdempotencyKey()}
+    set {_uniqueStorage()._idempotency = newValue}
+  }
+  /// Returns true if `idempotency` has been explicitly set.
+  public var hasIdempotency: Bool {_storage._idempotency != nil}
+  /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
+  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "amas.state.v1"
@@ -3146,7 +3217,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{4}'histories_folded\0\u{3}histories_unfolded\0\u{4}'commands_batched\0\u{3}hand_off\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{4}'histories_folded\0\u{3}histories_unfolded\0\u{4}'commands_batched\0\u{3}hand_off\0\u{4};backtest_requested\0\u{3}backtest_scored\0\u{3}backtest_ended\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -4293,6 +4364,45 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
           }
         }()
         case 281: try { try decoder.decodeSingularMessageField(value: &_storage._handOff) }()
+        case 340: try {
+          var v: BacktestRequested?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .backtestRequested(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .backtestRequested(v)
+          }
+        }()
+        case 341: try {
+          var v: BacktestScored?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .backtestScored(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .backtestScored(v)
+          }
+        }()
+        case 342: try {
+          var v: BacktestEnded?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .backtestEnded(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .backtestEnded(v)
+          }
+        }()
         default: break
         }
       }
@@ -4660,6 +4770,21 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       try { if let v = _storage._handOff {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 281)
       } }()
+      switch _storage._body {
+      case .backtestRequested?: try {
+        guard case .backtestRequested(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
+      }()
+      case .backtestScored?: try {
+        guard case .backtestScored(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 341)
+      }()
+      case .backtestEnded?: try {
+        guard case .backtestEnded(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 342)
+      }()
+      default: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6664,7 +6789,7 @@ nonisolated extension DeadLetterPurged: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UsageReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0\u{3}is_current\0\u{1}reservation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0\u{3}is_current\0\u{1}reservation\0\u{2}N\u{5}backtest\0\u{1}milliseconds\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6678,6 +6803,8 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 4: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isCurrent) }()
       case 6: try { try decoder.decodeSingularFixed64Field(value: &self.reservation) }()
+      case 340: try { try decoder.decodeSingularMessageField(value: &self._backtest) }()
+      case 341: try { try decoder.decodeSingularUInt64Field(value: &self.milliseconds) }()
       default: break
       }
     }
@@ -6706,6 +6833,12 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.reservation != 0 {
       try visitor.visitSingularFixed64Field(value: self.reservation, fieldNumber: 6)
     }
+    try { if let v = self._backtest {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
+    } }()
+    if self.milliseconds != 0 {
+      try visitor.visitSingularUInt64Field(value: self.milliseconds, fieldNumber: 341)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6716,6 +6849,8 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs._usage != rhs._usage {return false}
     if lhs.isCurrent != rhs.isCurrent {return false}
     if lhs.reservation != rhs.reservation {return false}
+    if lhs._backtest != rhs._backtest {return false}
+    if lhs.milliseconds != rhs.milliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6725,41 +6860,81 @@ nonisolated extension PendingCost: SwiftProtobuf.Message, SwiftProtobuf._Message
   public static let protoMessageName: String = _protobuf_package + ".PendingCost"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}booking\0\u{1}tenant\0\u{1}report\0")
 
+  fileprivate class _StorageClass {
+    var _booking: Booking? = nil
+    var _tenant: String = String()
+    var _report: UsageReported? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _booking = source._booking
+      _tenant = source._tenant
+      _report = source._report
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._booking) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._report) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._booking) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._report) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._booking {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.tenant.isEmpty {
-      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._booking {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._tenant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 2)
+      }
+      try { if let v = _storage._report {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
     }
-    try { if let v = self._report {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: PendingCost, rhs: PendingCost) -> Bool {
-    if lhs._booking != rhs._booking {return false}
-    if lhs.tenant != rhs.tenant {return false}
-    if lhs._report != rhs._report {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._booking != rhs_storage._booking {return false}
+        if _storage._tenant != rhs_storage._tenant {return false}
+        if _storage._report != rhs_storage._report {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7567,95 +7742,51 @@ nonisolated extension AgentDefined: SwiftProtobuf.Message, SwiftProtobuf._Messag
   public static let protoMessageName: String = _protobuf_package + ".AgentDefined"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}agent_id\0\u{1}spec\0\u{3}observed_revision\0\u{3}requested_by\0\u{1}idempotency\0")
 
-  fileprivate class _StorageClass {
-    var _agentID: String = String()
-    var _spec: AgentSpec? = nil
-    var _observedRevision: UInt64 = 0
-    var _requestedBy: String = String()
-    var _idempotency: IdempotencyKey? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _agentID = source._agentID
-      _spec = source._spec
-      _observedRevision = source._observedRevision
-      _requestedBy = source._requestedBy
-      _idempotency = source._idempotency
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._agentID) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
-        case 3: try { try decoder.decodeSingularFixed64Field(value: &_storage._observedRevision) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._requestedBy) }()
-        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.agentID) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.observedRevision) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._agentID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._agentID, fieldNumber: 1)
-      }
-      try { if let v = _storage._spec {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      if _storage._observedRevision != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._observedRevision, fieldNumber: 3)
-      }
-      if !_storage._requestedBy.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._requestedBy, fieldNumber: 4)
-      }
-      try { if let v = _storage._idempotency {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.agentID.isEmpty {
+      try visitor.visitSingularStringField(value: self.agentID, fieldNumber: 1)
     }
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.observedRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.observedRevision, fieldNumber: 3)
+    }
+    if !self.requestedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 4)
+    }
+    try { if let v = self._idempotency {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: AgentDefined, rhs: AgentDefined) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._agentID != rhs_storage._agentID {return false}
-        if _storage._spec != rhs_storage._spec {return false}
-        if _storage._observedRevision != rhs_storage._observedRevision {return false}
-        if _storage._requestedBy != rhs_storage._requestedBy {return false}
-        if _storage._idempotency != rhs_storage._idempotency {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.agentID != rhs.agentID {return false}
+    if lhs._spec != rhs._spec {return false}
+    if lhs.observedRevision != rhs.observedRevision {return false}
+    if lhs.requestedBy != rhs.requestedBy {return false}
+    if lhs._idempotency != rhs._idempotency {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8195,6 +8326,90 @@ nonisolated extension QueueDeployed: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.percent != rhs.percent {return false}
     if lhs.isRollback != rhs.isRollback {return false}
     if lhs._idempotency != rhs._idempotency {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension BacktestRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BacktestRequested"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}runs\0\u{1}idempotency\0")
+
+  fileprivate class _StorageClass {
+    var _spec: BacktestSpec? = nil
+    var _runs: [BacktestRun] = []
+    var _idempotency: IdempotencyKey? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _spec = source._spec
+      _runs = source._runs
+      _idempotency = source._idempotency
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._runs) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._runs.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._runs, fieldNumber: 2)
+      }
+      try { if let v = _storage._idempotency {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: BacktestRequested, rhs: BacktestRequested) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._runs != rhs_storage._runs {return false}
+        if _storage._idempotency != rhs_storage._idempotency {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -77,6 +77,9 @@ public nonisolated struct ModelResponseTaken: Sendable {
 
   public var acceptsOtherBranch: Bool = false
 
+  /// In a backtest: the sequences of the recorded responses to this request, the best first (since 13).
+  public var candidates: [UInt64] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -189,7 +192,7 @@ nonisolated extension ModelResponseSaved: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ModelResponseTaken: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ModelResponseTaken"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}request\0\u{1}caller\0\u{3}accepts_other_branch\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}request\0\u{1}caller\0\u{3}accepts_other_branch\0\u{2}P\u{5}candidates\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -201,6 +204,7 @@ nonisolated extension ModelResponseTaken: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeSingularStringField(value: &self.request) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._caller) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.acceptsOtherBranch) }()
+      case 340: try { try decoder.decodeRepeatedUInt64Field(value: &self.candidates) }()
       default: break
       }
     }
@@ -223,6 +227,9 @@ nonisolated extension ModelResponseTaken: SwiftProtobuf.Message, SwiftProtobuf._
     if self.acceptsOtherBranch != false {
       try visitor.visitSingularBoolField(value: self.acceptsOtherBranch, fieldNumber: 4)
     }
+    if !self.candidates.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.candidates, fieldNumber: 340)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -231,6 +238,7 @@ nonisolated extension ModelResponseTaken: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.request != rhs.request {return false}
     if lhs._caller != rhs._caller {return false}
     if lhs.acceptsOtherBranch != rhs.acceptsOtherBranch {return false}
+    if lhs.candidates != rhs.candidates {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

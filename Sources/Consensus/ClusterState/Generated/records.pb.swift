@@ -1205,9 +1205,21 @@ public nonisolated struct ResumeHead: Sendable {
 
   public var children: UInt32 = 0
 
+  /// Set if the parts are the record of a completed task, which cannot be resumed (since 13).
+  public var recordedSpec: TaskSpec {
+    get {_recordedSpec ?? TaskSpec()}
+    set {_recordedSpec = newValue}
+  }
+  /// Returns true if `recordedSpec` has been explicitly set.
+  public var hasRecordedSpec: Bool {self._recordedSpec != nil}
+  /// Clears the value of `recordedSpec`. Subsequent reads from it will return its default value.
+  public mutating func clearRecordedSpec() {self._recordedSpec = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _recordedSpec: TaskSpec? = nil
 }
 
 public nonisolated struct ResumeStep: Sendable {
@@ -1464,62 +1476,44 @@ public nonisolated struct DeadLetterRecord: Sendable {
 }
 
 /// Table 21, by (tenant, agent id) (since 6).
-public nonisolated struct AgentRecord: @unchecked Sendable {
+public nonisolated struct AgentRecord: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var spec: AgentSpec {
-    get {_storage._spec ?? AgentSpec()}
-    set {_uniqueStorage()._spec = newValue}
+    get {_spec ?? AgentSpec()}
+    set {_spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {_storage._spec != nil}
+  public var hasSpec: Bool {self._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+  public mutating func clearSpec() {self._spec = nil}
 
-  public var revision: UInt64 {
-    get {_storage._revision}
-    set {_uniqueStorage()._revision = newValue}
-  }
+  public var revision: UInt64 = 0
 
   /// Counts the definitions, from 1.
-  public var version: UInt32 {
-    get {_storage._version}
-    set {_uniqueStorage()._version = newValue}
-  }
+  public var version: UInt32 = 0
 
-  public var createdBy: String {
-    get {_storage._createdBy}
-    set {_uniqueStorage()._createdBy = newValue}
-  }
+  public var createdBy: String = String()
 
-  public var createdWall: UInt64 {
-    get {_storage._createdWall}
-    set {_uniqueStorage()._createdWall = newValue}
-  }
+  public var createdWall: UInt64 = 0
 
-  public var updatedBy: String {
-    get {_storage._updatedBy}
-    set {_uniqueStorage()._updatedBy = newValue}
-  }
+  public var updatedBy: String = String()
 
-  public var updatedWall: UInt64 {
-    get {_storage._updatedWall}
-    set {_uniqueStorage()._updatedWall = newValue}
-  }
+  public var updatedWall: UInt64 = 0
 
   /// The revision that gave it its prompt and model; 0 if that was before 13.
-  public var instructionsRevision: UInt64 {
-    get {_storage._instructionsRevision}
-    set {_uniqueStorage()._instructionsRevision = newValue}
-  }
+  public var instructionsRevision: UInt64 = 0
+
+  /// The newest changes, oldest first (since 13).
+  public var changes: [AgentChange] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _spec: AgentSpec? = nil
 }
 
 /// Table 8, by (tenant, task id, step ordinal, attempt). A step without a row is pending.
@@ -1610,6 +1604,16 @@ public nonisolated struct StepRecord: @unchecked Sendable {
     get {_storage._claims}
     set {_uniqueStorage()._claims = newValue}
   }
+
+  /// (since 13)
+  public var variant: StepVariant {
+    get {_storage._variant ?? StepVariant()}
+    set {_uniqueStorage()._variant = newValue}
+  }
+  /// Returns true if `variant` has been explicitly set.
+  public var hasVariant: Bool {_storage._variant != nil}
+  /// Clears the value of `variant`. Subsequent reads from it will return its default value.
+  public mutating func clearVariant() {_uniqueStorage()._variant = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3457,7 +3461,7 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResumeHead"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_attempt\0\u{3}last_sequence\0\u{3}started_wall\0\u{1}approvals\0\u{1}effects\0\u{1}pins\0\u{1}children\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_attempt\0\u{3}last_sequence\0\u{3}started_wall\0\u{1}approvals\0\u{1}effects\0\u{1}pins\0\u{1}children\0\u{4}M\u{5}recorded_spec\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3472,12 +3476,17 @@ nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.effects) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.pins) }()
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self.children) }()
+      case 340: try { try decoder.decodeSingularMessageField(value: &self._recordedSpec) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.runAttempt != 0 {
       try visitor.visitSingularUInt32Field(value: self.runAttempt, fieldNumber: 1)
     }
@@ -3499,6 +3508,9 @@ nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.children != 0 {
       try visitor.visitSingularUInt32Field(value: self.children, fieldNumber: 7)
     }
+    try { if let v = self._recordedSpec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3510,6 +3522,7 @@ nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.effects != rhs.effects {return false}
     if lhs.pins != rhs.pins {return false}
     if lhs.children != rhs.children {return false}
+    if lhs._recordedSpec != rhs._recordedSpec {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3974,118 +3987,73 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}revision\0\u{1}version\0\u{3}created_by\0\u{3}created_wall\0\u{3}updated_by\0\u{3}updated_wall\0\u{3}instructions_revision\0")
-
-  fileprivate class _StorageClass {
-    var _spec: AgentSpec? = nil
-    var _revision: UInt64 = 0
-    var _version: UInt32 = 0
-    var _createdBy: String = String()
-    var _createdWall: UInt64 = 0
-    var _updatedBy: String = String()
-    var _updatedWall: UInt64 = 0
-    var _instructionsRevision: UInt64 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _spec = source._spec
-      _revision = source._revision
-      _version = source._version
-      _createdBy = source._createdBy
-      _createdWall = source._createdWall
-      _updatedBy = source._updatedBy
-      _updatedWall = source._updatedWall
-      _instructionsRevision = source._instructionsRevision
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}revision\0\u{1}version\0\u{3}created_by\0\u{3}created_wall\0\u{3}updated_by\0\u{3}updated_wall\0\u{3}instructions_revision\0\u{2}`\u{5}changes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
-        case 2: try { try decoder.decodeSingularFixed64Field(value: &_storage._revision) }()
-        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._version) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._createdBy) }()
-        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdWall) }()
-        case 6: try { try decoder.decodeSingularStringField(value: &_storage._updatedBy) }()
-        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._updatedWall) }()
-        case 8: try { try decoder.decodeSingularFixed64Field(value: &_storage._instructionsRevision) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.version) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.createdBy) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.createdWall) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.updatedBy) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.updatedWall) }()
+      case 8: try { try decoder.decodeSingularFixed64Field(value: &self.instructionsRevision) }()
+      case 360: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._spec {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if _storage._revision != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._revision, fieldNumber: 2)
-      }
-      if _storage._version != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._version, fieldNumber: 3)
-      }
-      if !_storage._createdBy.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._createdBy, fieldNumber: 4)
-      }
-      if _storage._createdWall != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._createdWall, fieldNumber: 5)
-      }
-      if !_storage._updatedBy.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._updatedBy, fieldNumber: 6)
-      }
-      if _storage._updatedWall != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._updatedWall, fieldNumber: 7)
-      }
-      if _storage._instructionsRevision != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._instructionsRevision, fieldNumber: 8)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.revision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.revision, fieldNumber: 2)
+    }
+    if self.version != 0 {
+      try visitor.visitSingularUInt32Field(value: self.version, fieldNumber: 3)
+    }
+    if !self.createdBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.createdBy, fieldNumber: 4)
+    }
+    if self.createdWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.createdWall, fieldNumber: 5)
+    }
+    if !self.updatedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.updatedBy, fieldNumber: 6)
+    }
+    if self.updatedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.updatedWall, fieldNumber: 7)
+    }
+    if self.instructionsRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.instructionsRevision, fieldNumber: 8)
+    }
+    if !self.changes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 360)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: AgentRecord, rhs: AgentRecord) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._spec != rhs_storage._spec {return false}
-        if _storage._revision != rhs_storage._revision {return false}
-        if _storage._version != rhs_storage._version {return false}
-        if _storage._createdBy != rhs_storage._createdBy {return false}
-        if _storage._createdWall != rhs_storage._createdWall {return false}
-        if _storage._updatedBy != rhs_storage._updatedBy {return false}
-        if _storage._updatedWall != rhs_storage._updatedWall {return false}
-        if _storage._instructionsRevision != rhs_storage._instructionsRevision {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._spec != rhs._spec {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.createdBy != rhs.createdBy {return false}
+    if lhs.createdWall != rhs.createdWall {return false}
+    if lhs.updatedBy != rhs.updatedBy {return false}
+    if lhs.updatedWall != rhs.updatedWall {return false}
+    if lhs.instructionsRevision != rhs.instructionsRevision {return false}
+    if lhs.changes != rhs.changes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4093,7 +4061,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}epoch\0\u{3}node_id\0\u{1}result\0\u{1}summary\0\u{1}usage\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}duration_milliseconds\0\u{3}quality_ppm\0\u{1}failure\0\u{3}ended_lease\0\u{1}claims\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}epoch\0\u{3}node_id\0\u{1}result\0\u{1}summary\0\u{1}usage\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}duration_milliseconds\0\u{3}quality_ppm\0\u{1}failure\0\u{3}ended_lease\0\u{1}claims\0\u{2}[\u{5}variant\0")
 
   fileprivate class _StorageClass {
     var _statusCode: StepStatusCode = .unspecified
@@ -4109,6 +4077,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _failure: Failure? = nil
     var _endedLease: Data = Data()
     var _claims: UInt32 = 0
+    var _variant: StepVariant? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4132,6 +4101,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _failure = source._failure
       _endedLease = source._endedLease
       _claims = source._claims
+      _variant = source._variant
     }
   }
 
@@ -4163,6 +4133,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 12: try { try decoder.decodeSingularBytesField(value: &_storage._endedLease) }()
         case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._claims) }()
+        case 360: try { try decoder.decodeSingularMessageField(value: &_storage._variant) }()
         default: break
         }
       }
@@ -4214,6 +4185,9 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if _storage._claims != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._claims, fieldNumber: 13)
       }
+      try { if let v = _storage._variant {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 360)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4236,6 +4210,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._endedLease != rhs_storage._endedLease {return false}
         if _storage._claims != rhs_storage._claims {return false}
+        if _storage._variant != rhs_storage._variant {return false}
         return true
       }
       if !storagesAreEqual {return false}

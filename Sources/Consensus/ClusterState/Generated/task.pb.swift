@@ -502,6 +502,12 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
   /// Clears the value of `ownBudgetMicroUsd`. Subsequent reads from it will return its default value.
   public mutating func clearOwnBudgetMicroUsd() {_uniqueStorage()._ownBudgetMicroUsd = nil}
 
+  /// Labels by which lists can be filtered (since 13).
+  public var tags: [String] {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -582,58 +588,114 @@ public nonisolated struct Failure: Sendable {
 }
 
 /// An agent that a client has made out of tools that there are.
-public nonisolated struct AgentSpec: Sendable {
+public nonisolated struct AgentSpec: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  public var description_p: String = String()
+  public var description_p: String {
+    get {_storage._description_p}
+    set {_uniqueStorage()._description_p = newValue}
+  }
 
   /// What its model is told.
-  public var prompt: String = String()
+  public var prompt: String {
+    get {_storage._prompt}
+    set {_uniqueStorage()._prompt = newValue}
+  }
 
   /// Names of tools, in the order in which they run.
-  public var tools: [String] = []
+  public var tools: [String] {
+    get {_storage._tools}
+    set {_uniqueStorage()._tools = newValue}
+  }
 
   /// The task types that route to it.
-  public var taskTypes: [String] = []
+  public var taskTypes: [String] {
+    get {_storage._taskTypes}
+    set {_uniqueStorage()._taskTypes = newValue}
+  }
 
   /// `provider` or `provider/model` that it is asked for first; empty for none.
-  public var model: String = String()
+  public var model: String {
+    get {_storage._model}
+    set {_uniqueStorage()._model = newValue}
+  }
 
   /// Workers of this queue run it; then it has no tools (since 11).
-  public var queue: String = String()
+  public var queue: String {
+    get {_storage._queue}
+    set {_uniqueStorage()._queue = newValue}
+  }
 
   /// `SERVER/TOOL` (since 11).
-  public var mcpTools: [String] = []
+  public var mcpTools: [String] {
+    get {_storage._mcpTools}
+    set {_uniqueStorage()._mcpTools = newValue}
+  }
 
   /// Model turns of an agent with MCP tools; 0 for the default (since 11).
-  public var maxTurns: UInt32 = 0
+  public var maxTurns: UInt32 {
+    get {_storage._maxTurns}
+    set {_uniqueStorage()._maxTurns = newValue}
+  }
 
   /// Without a team, the agent is its creator's (since 12).
-  public var team: String = String()
+  public var team: String {
+    get {_storage._team}
+    set {_uniqueStorage()._team = newValue}
+  }
 
   /// All teams may see it and give it tasks (since 12).
-  public var isShared: Bool = false
+  public var isShared: Bool {
+    get {_storage._isShared}
+    set {_uniqueStorage()._isShared = newValue}
+  }
 
   /// The remaining fields are for workers' agents (since 12). The types of its children, besides those of its own queue.
-  public var childTaskTypes: [String] = []
+  public var childTaskTypes: [String] {
+    get {_storage._childTaskTypes}
+    set {_uniqueStorage()._childTaskTypes = newValue}
+  }
 
   /// How long a started step may compensate after its task was cancelled.
-  public var cancelGraceSeconds: UInt32 = 0
+  public var cancelGraceSeconds: UInt32 {
+    get {_storage._cancelGraceSeconds}
+    set {_uniqueStorage()._cancelGraceSeconds = newValue}
+  }
 
-  public var replayModelCalls: Bool = false
+  public var replayModelCalls: Bool {
+    get {_storage._replayModelCalls}
+    set {_uniqueStorage()._replayModelCalls = newValue}
+  }
 
   /// It runs only the turns of conversations, which expire after `idle_seconds` unless that is 0 (since 13).
-  public var isConversation: Bool = false
+  public var isConversation: Bool {
+    get {_storage._isConversation}
+    set {_uniqueStorage()._isConversation = newValue}
+  }
 
-  public var idleSeconds: UInt32 = 0
+  public var idleSeconds: UInt32 {
+    get {_storage._idleSeconds}
+    set {_uniqueStorage()._idleSeconds = newValue}
+  }
+
+  /// How long its completed tasks can be backtested (since 13).
+  public var recordDays: UInt32 {
+    get {_storage._recordDays}
+    set {_uniqueStorage()._recordDays = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -703,7 +765,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0\u{4}e\u{1}is_turn\0\u{4}\u{14}cancels_at_deadline\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0\u{4}e\u{1}is_turn\0\u{4}\u{14}cancels_at_deadline\0\u{2}R\u{3}tags\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -740,6 +802,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _isTurn: Bool = false
     var _asksForBudget: Bool = false
     var _ownBudgetMicroUsd: UInt64? = nil
+    var _tags: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -784,6 +847,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _isTurn = source._isTurn
       _asksForBudget = source._asksForBudget
       _ownBudgetMicroUsd = source._ownBudgetMicroUsd
+      _tags = source._tags
     }
   }
 
@@ -836,6 +900,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 39: try { try decoder.decodeSingularUInt64Field(value: &_storage._ownBudgetMicroUsd) }()
         case 140: try { try decoder.decodeSingularBoolField(value: &_storage._isTurn) }()
         case 160: try { try decoder.decodeSingularBoolField(value: &_storage._cancelsAtDeadline) }()
+        case 370: try { try decoder.decodeRepeatedStringField(value: &_storage._tags) }()
         default: break
         }
       }
@@ -950,6 +1015,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if _storage._cancelsAtDeadline != false {
         try visitor.visitSingularBoolField(value: _storage._cancelsAtDeadline, fieldNumber: 160)
       }
+      if !_storage._tags.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._tags, fieldNumber: 370)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -993,6 +1061,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._isTurn != rhs_storage._isTurn {return false}
         if _storage._asksForBudget != rhs_storage._asksForBudget {return false}
         if _storage._ownBudgetMicroUsd != rhs_storage._ownBudgetMicroUsd {return false}
+        if _storage._tags != rhs_storage._tags {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1153,104 +1222,177 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0\u{4}~\u{1}is_conversation\0\u{3}idle_seconds\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0\u{4}~\u{1}is_conversation\0\u{3}idle_seconds\0\u{4}G\u{3}record_days\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _description_p: String = String()
+    var _prompt: String = String()
+    var _tools: [String] = []
+    var _taskTypes: [String] = []
+    var _model: String = String()
+    var _queue: String = String()
+    var _mcpTools: [String] = []
+    var _maxTurns: UInt32 = 0
+    var _team: String = String()
+    var _isShared: Bool = false
+    var _childTaskTypes: [String] = []
+    var _cancelGraceSeconds: UInt32 = 0
+    var _replayModelCalls: Bool = false
+    var _isConversation: Bool = false
+    var _idleSeconds: UInt32 = 0
+    var _recordDays: UInt32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _description_p = source._description_p
+      _prompt = source._prompt
+      _tools = source._tools
+      _taskTypes = source._taskTypes
+      _model = source._model
+      _queue = source._queue
+      _mcpTools = source._mcpTools
+      _maxTurns = source._maxTurns
+      _team = source._team
+      _isShared = source._isShared
+      _childTaskTypes = source._childTaskTypes
+      _cancelGraceSeconds = source._cancelGraceSeconds
+      _replayModelCalls = source._replayModelCalls
+      _isConversation = source._isConversation
+      _idleSeconds = source._idleSeconds
+      _recordDays = source._recordDays
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.description_p) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.prompt) }()
-      case 4: try { try decoder.decodeRepeatedStringField(value: &self.tools) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.taskTypes) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.model) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.queue) }()
-      case 8: try { try decoder.decodeRepeatedStringField(value: &self.mcpTools) }()
-      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.maxTurns) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.team) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.isShared) }()
-      case 12: try { try decoder.decodeRepeatedStringField(value: &self.childTaskTypes) }()
-      case 13: try { try decoder.decodeSingularUInt32Field(value: &self.cancelGraceSeconds) }()
-      case 14: try { try decoder.decodeSingularBoolField(value: &self.replayModelCalls) }()
-      case 140: try { try decoder.decodeSingularBoolField(value: &self.isConversation) }()
-      case 141: try { try decoder.decodeSingularUInt32Field(value: &self.idleSeconds) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._prompt) }()
+        case 4: try { try decoder.decodeRepeatedStringField(value: &_storage._tools) }()
+        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._taskTypes) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._model) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._queue) }()
+        case 8: try { try decoder.decodeRepeatedStringField(value: &_storage._mcpTools) }()
+        case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._maxTurns) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._team) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isShared) }()
+        case 12: try { try decoder.decodeRepeatedStringField(value: &_storage._childTaskTypes) }()
+        case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._cancelGraceSeconds) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._replayModelCalls) }()
+        case 140: try { try decoder.decodeSingularBoolField(value: &_storage._isConversation) }()
+        case 141: try { try decoder.decodeSingularUInt32Field(value: &_storage._idleSeconds) }()
+        case 340: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordDays) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
-    }
-    if !self.description_p.isEmpty {
-      try visitor.visitSingularStringField(value: self.description_p, fieldNumber: 2)
-    }
-    if !self.prompt.isEmpty {
-      try visitor.visitSingularStringField(value: self.prompt, fieldNumber: 3)
-    }
-    if !self.tools.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.tools, fieldNumber: 4)
-    }
-    if !self.taskTypes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.taskTypes, fieldNumber: 5)
-    }
-    if !self.model.isEmpty {
-      try visitor.visitSingularStringField(value: self.model, fieldNumber: 6)
-    }
-    if !self.queue.isEmpty {
-      try visitor.visitSingularStringField(value: self.queue, fieldNumber: 7)
-    }
-    if !self.mcpTools.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.mcpTools, fieldNumber: 8)
-    }
-    if self.maxTurns != 0 {
-      try visitor.visitSingularUInt32Field(value: self.maxTurns, fieldNumber: 9)
-    }
-    if !self.team.isEmpty {
-      try visitor.visitSingularStringField(value: self.team, fieldNumber: 10)
-    }
-    if self.isShared != false {
-      try visitor.visitSingularBoolField(value: self.isShared, fieldNumber: 11)
-    }
-    if !self.childTaskTypes.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.childTaskTypes, fieldNumber: 12)
-    }
-    if self.cancelGraceSeconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.cancelGraceSeconds, fieldNumber: 13)
-    }
-    if self.replayModelCalls != false {
-      try visitor.visitSingularBoolField(value: self.replayModelCalls, fieldNumber: 14)
-    }
-    if self.isConversation != false {
-      try visitor.visitSingularBoolField(value: self.isConversation, fieldNumber: 140)
-    }
-    if self.idleSeconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.idleSeconds, fieldNumber: 141)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._description_p.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 2)
+      }
+      if !_storage._prompt.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._prompt, fieldNumber: 3)
+      }
+      if !_storage._tools.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._tools, fieldNumber: 4)
+      }
+      if !_storage._taskTypes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._taskTypes, fieldNumber: 5)
+      }
+      if !_storage._model.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._model, fieldNumber: 6)
+      }
+      if !_storage._queue.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._queue, fieldNumber: 7)
+      }
+      if !_storage._mcpTools.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._mcpTools, fieldNumber: 8)
+      }
+      if _storage._maxTurns != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._maxTurns, fieldNumber: 9)
+      }
+      if !_storage._team.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._team, fieldNumber: 10)
+      }
+      if _storage._isShared != false {
+        try visitor.visitSingularBoolField(value: _storage._isShared, fieldNumber: 11)
+      }
+      if !_storage._childTaskTypes.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._childTaskTypes, fieldNumber: 12)
+      }
+      if _storage._cancelGraceSeconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._cancelGraceSeconds, fieldNumber: 13)
+      }
+      if _storage._replayModelCalls != false {
+        try visitor.visitSingularBoolField(value: _storage._replayModelCalls, fieldNumber: 14)
+      }
+      if _storage._isConversation != false {
+        try visitor.visitSingularBoolField(value: _storage._isConversation, fieldNumber: 140)
+      }
+      if _storage._idleSeconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._idleSeconds, fieldNumber: 141)
+      }
+      if _storage._recordDays != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._recordDays, fieldNumber: 340)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: AgentSpec, rhs: AgentSpec) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.description_p != rhs.description_p {return false}
-    if lhs.prompt != rhs.prompt {return false}
-    if lhs.tools != rhs.tools {return false}
-    if lhs.taskTypes != rhs.taskTypes {return false}
-    if lhs.model != rhs.model {return false}
-    if lhs.queue != rhs.queue {return false}
-    if lhs.mcpTools != rhs.mcpTools {return false}
-    if lhs.maxTurns != rhs.maxTurns {return false}
-    if lhs.team != rhs.team {return false}
-    if lhs.isShared != rhs.isShared {return false}
-    if lhs.childTaskTypes != rhs.childTaskTypes {return false}
-    if lhs.cancelGraceSeconds != rhs.cancelGraceSeconds {return false}
-    if lhs.replayModelCalls != rhs.replayModelCalls {return false}
-    if lhs.isConversation != rhs.isConversation {return false}
-    if lhs.idleSeconds != rhs.idleSeconds {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._description_p != rhs_storage._description_p {return false}
+        if _storage._prompt != rhs_storage._prompt {return false}
+        if _storage._tools != rhs_storage._tools {return false}
+        if _storage._taskTypes != rhs_storage._taskTypes {return false}
+        if _storage._model != rhs_storage._model {return false}
+        if _storage._queue != rhs_storage._queue {return false}
+        if _storage._mcpTools != rhs_storage._mcpTools {return false}
+        if _storage._maxTurns != rhs_storage._maxTurns {return false}
+        if _storage._team != rhs_storage._team {return false}
+        if _storage._isShared != rhs_storage._isShared {return false}
+        if _storage._childTaskTypes != rhs_storage._childTaskTypes {return false}
+        if _storage._cancelGraceSeconds != rhs_storage._cancelGraceSeconds {return false}
+        if _storage._replayModelCalls != rhs_storage._replayModelCalls {return false}
+        if _storage._isConversation != rhs_storage._isConversation {return false}
+        if _storage._idleSeconds != rhs_storage._idleSeconds {return false}
+        if _storage._recordDays != rhs_storage._recordDays {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

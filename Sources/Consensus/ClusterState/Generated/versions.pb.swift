@@ -93,6 +93,9 @@ public nonisolated struct StepBinding: Sendable {
   /// A copy of the step's status, for the indexes.
   public var isSettled: Bool = false
 
+  /// The agent's value when the step started.
+  public var recordDays: UInt32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -201,6 +204,9 @@ public nonisolated struct ReplayRecord: Sendable {
 
   public var taken: [TakenResponse] = []
 
+  /// The current lease of a backtest's run has called a provider.
+  public var madePaidCalls: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -241,29 +247,45 @@ public nonisolated struct ReplayRequested: Sendable {
 }
 
 /// Ends the lease of a dry replay. Without an outcome, the replay is offered again.
-public nonisolated struct ReplayReported: Sendable {
+public nonisolated struct ReplayReported: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var holder: StepHolder {
-    get {_holder ?? StepHolder()}
-    set {_holder = newValue}
+    get {_storage._holder ?? StepHolder()}
+    set {_uniqueStorage()._holder = newValue}
   }
   /// Returns true if `holder` has been explicitly set.
-  public var hasHolder: Bool {self._holder != nil}
+  public var hasHolder: Bool {_storage._holder != nil}
   /// Clears the value of `holder`. Subsequent reads from it will return its default value.
-  public mutating func clearHolder() {self._holder = nil}
+  public mutating func clearHolder() {_uniqueStorage()._holder = nil}
 
-  public var outcomeCode: ReplayOutcomeCode = .undecided
+  public var outcomeCode: ReplayOutcomeCode {
+    get {_storage._outcomeCode}
+    set {_uniqueStorage()._outcomeCode = newValue}
+  }
 
-  public var message: String = String()
+  public var message: String {
+    get {_storage._message}
+    set {_uniqueStorage()._message = newValue}
+  }
+
+  /// For a run of a backtest. Without it, any outcome counts as failed.
+  public var backtest: BacktestReport {
+    get {_storage._backtest ?? BacktestReport()}
+    set {_uniqueStorage()._backtest = newValue}
+  }
+  /// Returns true if `backtest` has been explicitly set.
+  public var hasBacktest: Bool {_storage._backtest != nil}
+  /// Clears the value of `backtest`. Subsequent reads from it will return its default value.
+  public mutating func clearBacktest() {_uniqueStorage()._backtest = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _holder: StepHolder? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -276,7 +298,7 @@ nonisolated extension ReplayOutcomeCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension StepBinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepBinding"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}agent\0\u{1}queue\0\u{1}version\0\u{3}instructions_revision\0\u{3}is_settled\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}agent\0\u{1}queue\0\u{1}version\0\u{3}instructions_revision\0\u{3}is_settled\0\u{4}N\u{5}record_days\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -290,6 +312,7 @@ nonisolated extension StepBinding: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 4: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 5: try { try decoder.decodeSingularFixed64Field(value: &self._instructionsRevision) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isSettled) }()
+      case 340: try { try decoder.decodeSingularUInt32Field(value: &self.recordDays) }()
       default: break
       }
     }
@@ -318,6 +341,9 @@ nonisolated extension StepBinding: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.isSettled != false {
       try visitor.visitSingularBoolField(value: self.isSettled, fieldNumber: 6)
     }
+    if self.recordDays != 0 {
+      try visitor.visitSingularUInt32Field(value: self.recordDays, fieldNumber: 340)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -328,6 +354,7 @@ nonisolated extension StepBinding: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.version != rhs.version {return false}
     if lhs._instructionsRevision != rhs._instructionsRevision {return false}
     if lhs.isSettled != rhs.isSettled {return false}
+    if lhs.recordDays != rhs.recordDays {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -469,7 +496,7 @@ nonisolated extension TaskMoved: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension ReplayRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ReplayRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{3}task_id\0\u{1}job\0\u{3}expires_at\0\u{3}outcome_code\0\u{1}message\0\u{1}taken\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{3}task_id\0\u{1}job\0\u{3}expires_at\0\u{3}outcome_code\0\u{1}message\0\u{1}taken\0\u{4}M\u{5}made_paid_calls\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -484,6 +511,7 @@ nonisolated extension ReplayRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 5: try { try decoder.decodeSingularEnumField(value: &self.outcomeCode) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.taken) }()
+      case 340: try { try decoder.decodeSingularBoolField(value: &self.madePaidCalls) }()
       default: break
       }
     }
@@ -515,6 +543,9 @@ nonisolated extension ReplayRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if !self.taken.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.taken, fieldNumber: 7)
     }
+    if self.madePaidCalls != false {
+      try visitor.visitSingularBoolField(value: self.madePaidCalls, fieldNumber: 340)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -526,6 +557,7 @@ nonisolated extension ReplayRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.outcomeCode != rhs.outcomeCode {return false}
     if lhs.message != rhs.message {return false}
     if lhs.taken != rhs.taken {return false}
+    if lhs.madePaidCalls != rhs.madePaidCalls {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -608,43 +640,90 @@ nonisolated extension ReplayRequested: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ReplayReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ReplayReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{3}outcome_code\0\u{1}message\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{3}outcome_code\0\u{1}message\0\u{2}Q\u{5}backtest\0")
+
+  fileprivate class _StorageClass {
+    var _holder: StepHolder? = nil
+    var _outcomeCode: ReplayOutcomeCode = .undecided
+    var _message: String = String()
+    var _backtest: BacktestReport? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _holder = source._holder
+      _outcomeCode = source._outcomeCode
+      _message = source._message
+      _backtest = source._backtest
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
-      case 2: try { try decoder.decodeSingularEnumField(value: &self.outcomeCode) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.message) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._holder) }()
+        case 2: try { try decoder.decodeSingularEnumField(value: &_storage._outcomeCode) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._message) }()
+        case 340: try { try decoder.decodeSingularMessageField(value: &_storage._backtest) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._holder {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.outcomeCode != .undecided {
-      try visitor.visitSingularEnumField(value: self.outcomeCode, fieldNumber: 2)
-    }
-    if !self.message.isEmpty {
-      try visitor.visitSingularStringField(value: self.message, fieldNumber: 3)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._holder {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._outcomeCode != .undecided {
+        try visitor.visitSingularEnumField(value: _storage._outcomeCode, fieldNumber: 2)
+      }
+      if !_storage._message.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._message, fieldNumber: 3)
+      }
+      try { if let v = _storage._backtest {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ReplayReported, rhs: ReplayReported) -> Bool {
-    if lhs._holder != rhs._holder {return false}
-    if lhs.outcomeCode != rhs.outcomeCode {return false}
-    if lhs.message != rhs.message {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._holder != rhs_storage._holder {return false}
+        if _storage._outcomeCode != rhs_storage._outcomeCode {return false}
+        if _storage._message != rhs_storage._message {return false}
+        if _storage._backtest != rhs_storage._backtest {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -85,6 +85,9 @@ public nonisolated enum JobKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
   /// The job's own version, and the worker must support dry replays.
   case dryReplay // = 3
+
+  /// The same for a run of a backtest. Its version may be empty.
+  case backtest // = 4
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -97,6 +100,7 @@ public nonisolated enum JobKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 1: self = .new
     case 2: self = .canary
     case 3: self = .dryReplay
+    case 4: self = .backtest
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -107,6 +111,7 @@ public nonisolated enum JobKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .new: return 1
     case .canary: return 2
     case .dryReplay: return 3
+    case .backtest: return 4
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -117,6 +122,7 @@ public nonisolated enum JobKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .new,
     .canary,
     .dryReplay,
+    .backtest,
   ]
 
 }
@@ -379,6 +385,15 @@ public nonisolated struct JobRecord: @unchecked Sendable {
     set {_uniqueStorage()._awaitsHistory = newValue}
   }
 
+  public var backtest: BacktestPlace {
+    get {_storage._backtest ?? BacktestPlace()}
+    set {_uniqueStorage()._backtest = newValue}
+  }
+  /// Returns true if `backtest` has been explicitly set.
+  public var hasBacktest: Bool {_storage._backtest != nil}
+  /// Clears the value of `backtest`. Subsequent reads from it will return its default value.
+  public mutating func clearBacktest() {_uniqueStorage()._backtest = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -541,6 +556,8 @@ public nonisolated struct JobsClaimed: Sendable {
   /// Clears the value of `offer`. Subsequent reads from it will return its default value.
   public mutating func clearOffer() {self._offer = nil}
 
+  public var supportsBacktests: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -696,47 +713,74 @@ public nonisolated struct CheckpointSaved: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-public nonisolated struct CheckpointDetails: Sendable {
+public nonisolated struct CheckpointDetails: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var contentCode: CheckpointContentCode = .value
+  public var contentCode: CheckpointContentCode {
+    get {_storage._contentCode}
+    set {_uniqueStorage()._contentCode = newValue}
+  }
 
   /// How the worker recognises the call in a replay.
-  public var call: String = String()
+  public var call: String {
+    get {_storage._call}
+    set {_uniqueStorage()._call = newValue}
+  }
 
   /// Set if the value is the response to a model call.
   public var modelCaller: ModelCaller {
-    get {_modelCaller ?? ModelCaller()}
-    set {_modelCaller = newValue}
+    get {_storage._modelCaller ?? ModelCaller()}
+    set {_uniqueStorage()._modelCaller = newValue}
   }
   /// Returns true if `modelCaller` has been explicitly set.
-  public var hasModelCaller: Bool {self._modelCaller != nil}
+  public var hasModelCaller: Bool {_storage._modelCaller != nil}
   /// Clears the value of `modelCaller`. Subsequent reads from it will return its default value.
-  public mutating func clearModelCaller() {self._modelCaller = nil}
+  public mutating func clearModelCaller() {_uniqueStorage()._modelCaller = nil}
 
   /// When its function ran; 0 if unknown.
-  public var startedWall: UInt64 = 0
+  public var startedWall: UInt64 {
+    get {_storage._startedWall}
+    set {_uniqueStorage()._startedWall = newValue}
+  }
 
-  public var endedWall: UInt64 = 0
+  public var endedWall: UInt64 {
+    get {_storage._endedWall}
+    set {_uniqueStorage()._endedWall = newValue}
+  }
 
   /// Set instead of the payload.
   public var file: ValueFile {
-    get {_file ?? ValueFile()}
-    set {_file = newValue}
+    get {_storage._file ?? ValueFile()}
+    set {_uniqueStorage()._file = newValue}
   }
   /// Returns true if `file` has been explicitly set.
-  public var hasFile: Bool {self._file != nil}
+  public var hasFile: Bool {_storage._file != nil}
   /// Clears the value of `file`. Subsequent reads from it will return its default value.
-  public mutating func clearFile() {self._file = nil}
+  public mutating func clearFile() {_uniqueStorage()._file = nil}
+
+  /// Of a model response in a recorded step (since 13).
+  public var modelCall: ModelTotals {
+    get {_storage._modelCall ?? ModelTotals()}
+    set {_uniqueStorage()._modelCall = newValue}
+  }
+  /// Returns true if `modelCall` has been explicitly set.
+  public var hasModelCall: Bool {_storage._modelCall != nil}
+  /// Clears the value of `modelCall`. Subsequent reads from it will return its default value.
+  public mutating func clearModelCall() {_uniqueStorage()._modelCall = nil}
+
+  /// Only a backtest gets this response again, and no later attempt (since 13).
+  public var isOnlyRecorded: Bool {
+    get {_storage._isOnlyRecorded}
+    set {_uniqueStorage()._isOnlyRecorded = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _modelCaller: ModelCaller? = nil
-  fileprivate var _file: ValueFile? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// A value in the file store.
@@ -1266,7 +1310,7 @@ nonisolated extension RouteCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension JobKindCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0JOB_KIND_CODE_BOUND\0\u{1}JOB_KIND_CODE_NEW\0\u{1}JOB_KIND_CODE_CANARY\0\u{1}JOB_KIND_CODE_DRY_REPLAY\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0JOB_KIND_CODE_BOUND\0\u{1}JOB_KIND_CODE_NEW\0\u{1}JOB_KIND_CODE_CANARY\0\u{1}JOB_KIND_CODE_DRY_REPLAY\0\u{1}JOB_KIND_CODE_BACKTEST\0")
 }
 
 nonisolated extension CheckpointContentCode: SwiftProtobuf._ProtoNameProviding {
@@ -1279,7 +1323,7 @@ nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0\u{4}\u{4}offered_at\0\u{3}offered_elapsed_offset\0\u{4}x\u{1}is_turn\0\u{4}d\u{1}awaits_history\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0\u{3}kind_code\0\u{1}version\0\u{4}\u{4}offered_at\0\u{3}offered_elapsed_offset\0\u{4}x\u{1}is_turn\0\u{4}d\u{1}awaits_history\0\u{2}d\u{1}backtest\0")
 
   fileprivate class _StorageClass {
     var _step: UInt32 = 0
@@ -1301,6 +1345,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _offeredElapsedOffset: UInt64 = 0
     var _isTurn: Bool = false
     var _awaitsHistory: Bool = false
+    var _backtest: BacktestPlace? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1330,6 +1375,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _offeredElapsedOffset = source._offeredElapsedOffset
       _isTurn = source._isTurn
       _awaitsHistory = source._awaitsHistory
+      _backtest = source._backtest
     }
   }
 
@@ -1367,6 +1413,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 20: try { try decoder.decodeSingularFixed64Field(value: &_storage._offeredElapsedOffset) }()
         case 140: try { try decoder.decodeSingularBoolField(value: &_storage._isTurn) }()
         case 240: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsHistory) }()
+        case 340: try { try decoder.decodeSingularMessageField(value: &_storage._backtest) }()
         default: break
         }
       }
@@ -1436,6 +1483,9 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if _storage._awaitsHistory != false {
         try visitor.visitSingularBoolField(value: _storage._awaitsHistory, fieldNumber: 240)
       }
+      try { if let v = _storage._backtest {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1464,6 +1514,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._offeredElapsedOffset != rhs_storage._offeredElapsedOffset {return false}
         if _storage._isTurn != rhs_storage._isTurn {return false}
         if _storage._awaitsHistory != rhs_storage._awaitsHistory {return false}
+        if _storage._backtest != rhs_storage._backtest {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1673,7 +1724,7 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobsClaimed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}C\u{2}supports_conversations\0\u{2}L\u{2}offer\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}C\u{2}supports_conversations\0\u{2}L\u{2}offer\0\u{4}<supports_backtests\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1692,6 +1743,7 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 9: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
       case 140: try { try decoder.decodeSingularBoolField(value: &self.supportsConversations) }()
       case 280: try { try decoder.decodeSingularMessageField(value: &self._offer) }()
+      case 340: try { try decoder.decodeSingularBoolField(value: &self.supportsBacktests) }()
       default: break
       }
     }
@@ -1735,6 +1787,9 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._offer {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
     } }()
+    if self.supportsBacktests != false {
+      try visitor.visitSingularBoolField(value: self.supportsBacktests, fieldNumber: 340)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1750,6 +1805,7 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
     if lhs.supportsConversations != rhs.supportsConversations {return false}
     if lhs._offer != rhs._offer {return false}
+    if lhs.supportsBacktests != rhs.supportsBacktests {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2066,58 +2122,118 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0\u{4}U\u{1}model_caller\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0\u{4}U\u{1}model_caller\0\u{4}z\u{3}model_call\0\u{3}is_only_recorded\0")
+
+  fileprivate class _StorageClass {
+    var _contentCode: CheckpointContentCode = .value
+    var _call: String = String()
+    var _modelCaller: ModelCaller? = nil
+    var _startedWall: UInt64 = 0
+    var _endedWall: UInt64 = 0
+    var _file: ValueFile? = nil
+    var _modelCall: ModelTotals? = nil
+    var _isOnlyRecorded: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _contentCode = source._contentCode
+      _call = source._call
+      _modelCaller = source._modelCaller
+      _startedWall = source._startedWall
+      _endedWall = source._endedWall
+      _file = source._file
+      _modelCall = source._modelCall
+      _isOnlyRecorded = source._isOnlyRecorded
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularEnumField(value: &self.contentCode) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.call) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.endedWall) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._file) }()
-      case 90: try { try decoder.decodeSingularMessageField(value: &self._modelCaller) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularEnumField(value: &_storage._contentCode) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._call) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._startedWall) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._endedWall) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._file) }()
+        case 90: try { try decoder.decodeSingularMessageField(value: &_storage._modelCaller) }()
+        case 340: try { try decoder.decodeSingularMessageField(value: &_storage._modelCall) }()
+        case 341: try { try decoder.decodeSingularBoolField(value: &_storage._isOnlyRecorded) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.contentCode != .value {
-      try visitor.visitSingularEnumField(value: self.contentCode, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._contentCode != .value {
+        try visitor.visitSingularEnumField(value: _storage._contentCode, fieldNumber: 1)
+      }
+      if !_storage._call.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._call, fieldNumber: 2)
+      }
+      if _storage._startedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._startedWall, fieldNumber: 3)
+      }
+      if _storage._endedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._endedWall, fieldNumber: 4)
+      }
+      try { if let v = _storage._file {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._modelCaller {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 90)
+      } }()
+      try { if let v = _storage._modelCall {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
+      } }()
+      if _storage._isOnlyRecorded != false {
+        try visitor.visitSingularBoolField(value: _storage._isOnlyRecorded, fieldNumber: 341)
+      }
     }
-    if !self.call.isEmpty {
-      try visitor.visitSingularStringField(value: self.call, fieldNumber: 2)
-    }
-    if self.startedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 3)
-    }
-    if self.endedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.endedWall, fieldNumber: 4)
-    }
-    try { if let v = self._file {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._modelCaller {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 90)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: CheckpointDetails, rhs: CheckpointDetails) -> Bool {
-    if lhs.contentCode != rhs.contentCode {return false}
-    if lhs.call != rhs.call {return false}
-    if lhs._modelCaller != rhs._modelCaller {return false}
-    if lhs.startedWall != rhs.startedWall {return false}
-    if lhs.endedWall != rhs.endedWall {return false}
-    if lhs._file != rhs._file {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._contentCode != rhs_storage._contentCode {return false}
+        if _storage._call != rhs_storage._call {return false}
+        if _storage._modelCaller != rhs_storage._modelCaller {return false}
+        if _storage._startedWall != rhs_storage._startedWall {return false}
+        if _storage._endedWall != rhs_storage._endedWall {return false}
+        if _storage._file != rhs_storage._file {return false}
+        if _storage._modelCall != rhs_storage._modelCall {return false}
+        if _storage._isOnlyRecorded != rhs_storage._isOnlyRecorded {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

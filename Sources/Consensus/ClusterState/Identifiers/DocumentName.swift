@@ -14,6 +14,8 @@ public enum DocumentName {
     static let deliveryUserTag: Int = 3
     /// The collection of receipts. The first tag of one, if it has any, stands for its integration or its user.
     static let receipt: String = "receipt"
+    /// The collection of the comparisons of backtests. The only tag of one is the ID of its task.
+    static let comparison = "comparison"
     /// The source of task events.
     public static let tasks: String = "tasks"
     /// The collection and the queue of tasks with `run_at`, by task ID.

@@ -27,11 +27,13 @@ extension ClusterState {
         return uploads
     }
 
-    /// The large checkpoints of the tasks that run or can be resumed. Reads every task.
+    /// The large checkpoints of the tasks that run, or can be resumed or backtested. Reads every task.
     public var largeCheckpoints: [(task: TaskKey, files: [ValueFile])] {
         var found: [(task: TaskKey, files: [ValueFile])] = []
         for (key, row) in tables.tasks.rows
-        where row.record.checkpointFileBytes > 0 && (!row.record.status.isTerminal || row.record.isResumable) {
+        where row.record.checkpointFileBytes > 0
+            && (!row.record.status.isTerminal || row.record.isResumable || row.record.recordDays > 0)
+        {
             let details = checkpointRows(of: key, step: nil).map(\.value.record.details)
             found.append((key, details.filter(\.hasFile).map(\.file)))
         }

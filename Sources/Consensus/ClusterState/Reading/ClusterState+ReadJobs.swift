@@ -5,7 +5,7 @@ public struct JobView: Sendable {
     public let task: TaskView
     public let record: JobRecord
 
-    public var isDryReplay: Bool { record.kindCode == .dryReplay }
+    public var isDryReplay: Bool { record.kindCode == .dryReplay || record.kindCode == .backtest }
 }
 
 /// A checkpoint or an approval request of a step.

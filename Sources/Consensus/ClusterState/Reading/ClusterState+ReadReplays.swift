@@ -31,7 +31,11 @@ extension ClusterState {
 
     /// A replay can outlive its task and its agent, and then reads nothing.
     private func replayView(_ place: JobIndex.Place) -> JobView? {
-        guard let job = replay(place.dueAt)?.job, let task = task(place.task), task.spec.isWorkerStep(job.step),
+        guard let job = replay(place.dueAt)?.job else { return nil }
+        if job.kindCode == .backtest {
+            return placeholderTask(place.task, forRun: job).map { JobView(task: $0, record: job) }
+        }
+        guard let task = task(place.task), task.spec.isWorkerStep(job.step),
             !isDeleted(agent: job.agent, for: task)
         else { return nil }
         return JobView(task: task, record: job)

@@ -11,7 +11,7 @@ extension ClusterState {
     public var restoringTasks: some Sequence<TaskView> { indexes.restoring.lazy.compactMap { task($0) } }
     public var restoringCount: Int { indexes.restoring.count }
 
-    /// The encoded `ResumePart`s of a resumable task. Blocks on the disk: see `reading`.
+    /// The encoded `ResumePart`s of a resumable or recorded task. Blocks on the disk: see `reading`.
     /// - Returns: nil if the result of a step is too large for one command.
     public func resumeParts(of task: TaskView) throws(PayloadError) -> [[UInt8]]? {
         if isFolded(task.key) { return try withHistory(of: task.key).resumeParts(of: task) }
@@ -23,6 +23,8 @@ extension ClusterState {
         head.head.effects = task.record.effects
         head.head.pins = task.record.pins
         head.head.children = task.record.children
+        let isRecord = task.record.recordDays > 0
+        if isRecord { head.head.recordedSpec = try inlined(task.spec) }
         // Encoded messages can be concatenated, so each row is encoded by itself to learn its size.
         var rows = [head]
         // They come before the steps, whose rows settle them.
@@ -42,7 +44,8 @@ extension ClusterState {
             rows.append(.with { $0.steps = [row] })
         }
         let unfinished = steps(of: task.key).filter { $0.status != .completed }.map(\.ordinal)
-        for step in unfinished + [CheckpointKey.mailboxStep] {
+        let recorded = task.record.bindings.filter { $0.recordDays > 0 }.map(\.step)
+        for step in isRecord ? recorded : unfinished + [CheckpointKey.mailboxStep] {
             for checkpoint in checkpoints(of: task.key, step: step) {
                 var row = ResumeCheckpoint()
                 row.step = step
@@ -54,6 +57,7 @@ extension ClusterState {
             }
         }
         let parts = try Self.packed(rows + streamResumeRows(of: task.key))
+        if isRecord { return parts }
         return parts.allSatisfy { $0.count + Self.resumeCommandBytes <= limits.commandBytes } ? parts : nil
     }
 

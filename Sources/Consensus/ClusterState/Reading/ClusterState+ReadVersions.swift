@@ -48,7 +48,7 @@ extension ClusterState {
 
     func requiredVersion(of jobClass: JobClass) -> String {
         switch jobClass.kind {
-        case .bound, .dryReplay, .UNRECOGNIZED: return String(decoding: jobClass.version, as: UTF8.self)
+        case .bound, .dryReplay, .backtest, .UNRECOGNIZED: return String(decoding: jobClass.version, as: UTF8.self)
         case .new, .canary:
             guard let deployment = tables.queues[jobClass.queue]?.deployment else { return "" }
             return jobClass.kind == .canary && !deployment.canary.isEmpty ? deployment.canary : deployment.current

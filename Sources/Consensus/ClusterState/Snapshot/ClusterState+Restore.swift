@@ -171,6 +171,9 @@ extension ClusterState {
         case .historyItems:
             guard let (_, record) = tables.historyItems.restore(key: key, record: record) else { return false }
             return restorePayloads(of: record)
+        case .backtests:
+            guard let (key, record) = tables.backtests.restore(key: key, record: record) else { return false }
+            return record.id == key.value && record.isValid(limits)
         case .replays:
             guard let (key, record) = tables.replays.restore(key: key, record: record), record.task != nil,
                 record.job.dueAt == key.value

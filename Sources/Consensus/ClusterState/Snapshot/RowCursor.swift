@@ -60,6 +60,7 @@ struct RowCursor: Sendable {
         case .streams: append(tables.streams, to: &bytes, limit)
         case .folds: append(tables.folds, to: &bytes, limit)
         case .instructions: append(tables.instructions, to: &bytes, limit)
+        case .backtests: append(tables.backtests, to: &bytes, limit)
         case .replays: append(tables.replays, to: &bytes, limit)
         case .conversationTokens: append(tables.conversationTokens, to: &bytes, limit)
         case .budgets: append(tables.budgets, to: &bytes, limit)

@@ -82,6 +82,7 @@ struct DocumentIndex: Sendable {
             case DocumentName.delivery: record.tags.dropFirst(DocumentName.deliveryTaskTag).first
             case DocumentName.event: StoredDocument(id: name.id, record: record).taskEvent?.taskID
             case DocumentName.start: name.id
+            case DocumentName.comparison: record.tags.first
             default: nil
             }
         return id.flatMap { TaskKey(tenant: tenant, id: $0) }.map { Attachment(task: $0, document: key) }

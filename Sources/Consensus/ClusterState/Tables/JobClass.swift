@@ -61,6 +61,7 @@ public struct JobFilter: Sendable {
     private let agents: Set<[UInt8]>
     private let isProtocolTwo: Bool
     private let supportsDryReplay: Bool
+    private let supportsBacktests: Bool
     private let supportsConversations: Bool
     let version: String
 
@@ -68,6 +69,7 @@ public struct JobFilter: Sendable {
         agents = Set(claim.agents.map { Array($0.utf8) })
         isProtocolTwo = claim.isProtocolTwo
         supportsDryReplay = claim.supportsDryReplay
+        supportsBacktests = claim.supportsBacktests
         supportsConversations = claim.supportsConversations
         version = claim.version
     }
@@ -75,6 +77,7 @@ public struct JobFilter: Sendable {
     /// - Parameter state: its deployments decide the version of the steps that have not started.
     public func accepts(_ jobClass: JobClass, in state: ClusterState) -> Bool {
         guard supportsDryReplay || jobClass.kind != .dryReplay else { return false }
+        guard supportsBacktests || jobClass.kind != .backtest else { return false }
         guard supportsConversations || !jobClass.isTurn else { return false }
         let required = state.requiredVersion(of: jobClass)
         guard required.isEmpty || Bytes.equal(required, version) else { return false }

@@ -49,6 +49,7 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case conversationBuckets = 45
     case conversationTokens = 46
     case folds = 47
+    case backtests = 48
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

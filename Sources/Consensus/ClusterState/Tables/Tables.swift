@@ -39,6 +39,7 @@ struct Tables: Sendable {
     var folds = Table<TaskKey, PackedRow<FoldRecord>>(.folds)
     var instructions = Table<BytesKey, Row<Instructions>>(.instructions)
     var replays = Table<NumberKey, Row<ReplayRecord>>(.replays)
+    var backtests = Table<NumberKey, Row<BacktestRecord>>(.backtests)
     var budgets = Table<TaskKey, Row<BudgetRecord>>(.budgets)
     var conversationTokens = Table<NumberKey, Row<ConversationTokenRecord>>(.conversationTokens)
     var conversations = Table<NumberKey, Row<ConversationRecord>>(.conversations)
@@ -64,7 +65,7 @@ extension Tables {
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
             "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
             "queues": queues.count, "streams": streams.count, "instructions": instructions.count,
-            "conversation_tokens": conversationTokens.count, "folds": folds.count,
+            "conversation_tokens": conversationTokens.count, "folds": folds.count, "backtests": backtests.count,
             "replays": replays.count, "budgets": budgets.count, "conversations": conversations.count,
             "turns": turns.count, "history_items": historyItems.count,
             "conversation_archive": conversationArchive.count, "conversation_buckets": conversationBuckets.count,

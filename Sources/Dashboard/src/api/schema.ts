@@ -65,6 +65,7 @@ export interface Schemas {
     }>;
     "prompt"?: string;
     "queue"?: string | null;
+    "record_days"?: number;
     "replay_model_calls"?: boolean;
     "revision"?: number;
     "shared"?: boolean;
@@ -91,6 +92,7 @@ export interface Schemas {
     "name"?: string;
     "prompt"?: string;
     "queue"?: string | null;
+    "record_days"?: number;
     "replay_model_calls"?: boolean;
     "shared"?: boolean;
     "task_types"?: Array<string>;
@@ -128,6 +130,50 @@ export interface Schemas {
     "agents": Array<Schemas["Agent"]>;
     "next_cursor": string | null;
     "total": number;
+  };
+  "AgentTrends": {
+    "agent_id": string;
+    "bucket": "minute" | "hour" | "day";
+    "canary": {
+      "current_totals": Schemas["TrendTotals"];
+      "current_version": string;
+      "percent": number;
+      "queue": string;
+      "since": string;
+      "totals": Schemas["TrendTotals"];
+      "version": string;
+    } | null;
+    "changes": Array<{
+      "at": string;
+      "kind": "version" | "model" | "prompt";
+      "percent": number;
+      "previous": string | null;
+      "value": string | null;
+    }>;
+    "from": string;
+    "series": Array<{
+      "buckets": Array<{
+        "cost_usd": number;
+        "duration_seconds": {
+          "p50": number | null;
+          "p95": number | null;
+        };
+        "failures": number;
+        "runs": number;
+        "scores": Array<{
+          "count": number;
+          "mean": number;
+          "name": string;
+        }>;
+        "start": string;
+        "tokens": number;
+      }>;
+      "key": string | null;
+      "totals": Schemas["TrendTotals"];
+    }>;
+    "split": "version" | "model" | "prompt" | null;
+    "to": string;
+    "totals": Schemas["TrendTotals"];
   };
   "AnyValue": unknown;
   "AuditList": {
@@ -167,6 +213,99 @@ export interface Schemas {
     "pending_deliveries": number;
     "pending_events": number;
     "uncertain_deliveries": number;
+  };
+  "Backtest": {
+    "agent": string;
+    "backtest_id": string;
+    "budget_usd": number;
+    "completed_at": string | null;
+    "created_at": string;
+    "created_by": string;
+    "finished": number;
+    "model": string;
+    "outcomes": {
+      "different": number;
+      "diverged": number;
+      "failed": number;
+      "hidden": number;
+      "same": number;
+    };
+    "prompt": string;
+    "runs": Array<{
+      "after": {
+        "cost_usd": number;
+        "model_seconds": number;
+        "tokens": number;
+      };
+      "before": {
+        "cost_usd": number;
+        "model_seconds": number;
+        "tokens": number;
+      };
+      "first_difference": {
+        "checkpoint": string | null;
+        "message": string;
+      } | null;
+      "number": number;
+      "outcome": "same" | "different" | "diverged" | "hidden" | "failed" | null;
+      "score": number | null;
+      "score_task_id": string | null;
+      "spent_usd": number;
+      "task_id": string;
+    }>;
+    "scorer": string | null;
+    "spent_usd": number;
+    "status": "running" | "completed" | "cancelled";
+    "total": number;
+    "version": string | null;
+  };
+  "BacktestComparison": {
+    "first_difference": {
+      "checkpoint": string | null;
+      "message": string;
+    } | null;
+    "outcome": "same" | "different" | "diverged" | "hidden" | "failed" | null;
+    "rows": Array<{
+      "after": string | null;
+      "before": string | null;
+      "name": string;
+    }>;
+    "task_id": string;
+  };
+  "BacktestList": {
+    "backtests": Array<{
+      "agent": string;
+      "backtest_id": string;
+      "budget_usd": number;
+      "completed_at": string | null;
+      "created_at": string;
+      "created_by": string;
+      "finished": number;
+      "model": string;
+      "outcomes": {
+        "different": number;
+        "diverged": number;
+        "failed": number;
+        "hidden": number;
+        "same": number;
+      };
+      "scorer": string | null;
+      "spent_usd": number;
+      "status": "running" | "completed" | "cancelled";
+      "total": number;
+      "version": string | null;
+    }>;
+  };
+  "BacktestRequest": {
+    "agent": string;
+    "budget_usd": number;
+    "limit"?: number;
+    "model"?: string;
+    "prompt"?: string;
+    "scorer"?: string;
+    "since"?: string;
+    "task_ids"?: Array<string>;
+    "version"?: string;
   };
   "BatchedResponses": {
     "checkpoints": Array<{
@@ -355,10 +494,16 @@ export interface Schemas {
       "completed_at": string | null;
       "cost_usd": number;
       "created_at": string;
+      "error_details": {
+        "message": string | null;
+        "reason": string;
+        "subject": string | null;
+      } | null;
       "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
       "task_id": string;
       "task_type": string;
       "title": string;
+      "waiting": Schemas["Waiting"] | null;
     }>;
     "next_cursor": string | null;
   };
@@ -739,6 +884,7 @@ export interface Schemas {
     "comment": string | null;
     "given_at": string | null;
     "given_by": string | null;
+    "name": string;
     "score": number | null;
     "task_id": string;
   };
@@ -912,6 +1058,10 @@ export interface Schemas {
       "subject": string;
     }>;
     "attempt": number;
+    "backtest"?: {
+      "backtest_id": string;
+      "model_checkpoints": Array<string>;
+    };
     "budget_left_usd": number | null;
     "cancel_grace_seconds": number;
     "cancelling": boolean;
@@ -939,6 +1089,7 @@ export interface Schemas {
     "parent_id": string | null;
     "prompt": string;
     "queue": string;
+    "recorded": boolean;
     "replay_model_calls": boolean;
     "step": string;
     "target": string | null;
@@ -974,6 +1125,7 @@ export interface Schemas {
     "next_cursor": string | null;
     "now": string;
     "shows_content": boolean;
+    "tools": Record<string, Schemas["JournalTool"]>;
   };
   "JournalEntry": {
     "approval"?: string;
@@ -984,14 +1136,17 @@ export interface Schemas {
     "children"?: number;
     "cost_usd"?: number;
     "count"?: number;
+    "cut_off"?: boolean;
     "decided_by"?: string | null;
     "detached"?: boolean;
     "details"?: Record<string, unknown>;
     "discarded"?: number;
     "dropped_by"?: string;
+    "dropped_parameters"?: Array<string>;
     "duration_seconds": number | null;
     "ended_at": string | null;
     "error": string | null;
+    "finish_reason"?: string;
     "forced"?: boolean;
     "from_version"?: string | null;
     "id": string;
@@ -1001,6 +1156,7 @@ export interface Schemas {
     "moved_by"?: string;
     "name": string | null;
     "node"?: string | null;
+    "parameters"?: Record<string, unknown>;
     "prompt"?: Array<string>;
     "provider"?: string | null;
     "provider_attempts"?: Array<{
@@ -1029,6 +1185,7 @@ export interface Schemas {
       "input": number;
       "output": number;
     };
+    "tools"?: Array<string>;
     "topics"?: Array<string>;
     "traceback"?: string;
     "until"?: string | null;
@@ -1039,6 +1196,8 @@ export interface Schemas {
     "worker"?: string | null;
   };
   "JournalMessage": {
+    "attachments"?: Array<string>;
+    "reasoning"?: string;
     "role": string;
     "text": string;
     "tool_call_id"?: string;
@@ -1047,6 +1206,11 @@ export interface Schemas {
       "id": string;
       "name": string;
     }>;
+  };
+  "JournalTool": {
+    "description": string;
+    "name": string;
+    "parameters": unknown;
   };
   "KeySet": {
     "keys": Array<Record<string, unknown>>;
@@ -1232,6 +1396,7 @@ export interface Schemas {
     "name": string;
     "prompt"?: string;
     "queue"?: string | null;
+    "record_days"?: number;
     "replay_model_calls"?: boolean;
     "shared"?: boolean;
     "task_types"?: Array<string>;
@@ -1253,6 +1418,7 @@ export interface Schemas {
   };
   "NewFeedback": {
     "comment"?: string;
+    "name"?: string;
     "score": number;
   };
   "NewIntegration": {
@@ -1344,6 +1510,7 @@ export interface Schemas {
     "secret"?: string;
     "selection"?: "table" | "learned";
     "strategy"?: "auto" | "parallel" | "sequential";
+    "tags"?: Array<string>;
     "target"?: string | null;
     "task_type": string;
     "team"?: string | null;
@@ -1369,6 +1536,7 @@ export interface Schemas {
     "priority"?: number;
     "public"?: boolean;
     "secret"?: string;
+    "tags"?: Array<string>;
     "target"?: string | null;
     "title"?: string;
     "value": unknown;
@@ -1651,6 +1819,29 @@ export interface Schemas {
   "Reason": {
     "reason"?: string;
   };
+  "Regression": {
+    "after": {
+      "count": number;
+      "mean": number;
+    };
+    "agent_id": string;
+    "before": {
+      "count": number;
+      "mean": number;
+    };
+    "cause": {
+      "kind": "version" | "model" | "prompt";
+      "value": string;
+    } | null;
+    "metric": "failures" | "cost" | "score";
+    "queue": string | null;
+    "rollback_to": string | null;
+    "score": string | null;
+    "since": string;
+  };
+  "Regressions": {
+    "regressions": Array<Schemas["Regression"]>;
+  };
   "Replacement": {
     "member_id": number;
     "name"?: string;
@@ -1833,6 +2024,21 @@ export interface Schemas {
     "schedules": Array<Schemas["Schedule"]>;
     "total": number;
   };
+  "Score": {
+    "comment": string;
+    "given_at": string;
+    "given_by": string;
+    "name": string;
+    "score": number;
+  };
+  "ScoredTaskList": {
+    "next_cursor": string | null;
+    "tasks": Array<{
+      "scores": Array<Schemas["Score"]>;
+      "task": Schemas["Task"];
+    }>;
+    "total": number;
+  };
   "SealedCounts": {
     "checkpoints": number;
     "conversations": number;
@@ -1905,6 +2111,7 @@ export interface Schemas {
       "budget_usd": number | null;
       "decided_at": string | null;
       "decided_by": string | null;
+      "expires_at": string | null;
       "parameters": Record<string, unknown> | null;
       "reason": string | null;
       "request": string | null;
@@ -1926,6 +2133,7 @@ export interface Schemas {
       "budget_usd": number | null;
       "decided_at": string | null;
       "decided_by": string | null;
+      "expires_at": string | null;
       "parameters": Record<string, unknown> | null;
       "reason": string | null;
       "request": string | null;
@@ -2053,6 +2261,7 @@ export interface Schemas {
     "output"?: string | null;
     "parameters": Record<string, unknown>;
     "parent_id": string | null;
+    "parent_title"?: string;
     "prediction": Schemas["Prediction"] | null;
     "priority": number;
     "quality_score": number | null;
@@ -2063,6 +2272,7 @@ export interface Schemas {
     "strategy": "auto" | "parallel" | "sequential" | "plan";
     "success_rate": number | null;
     "summary": string | null;
+    "tags": Array<string>;
     "target": string | null;
     "task_id": string;
     "task_type": string;
@@ -2127,6 +2337,7 @@ export interface Schemas {
         "parent_id": string | null;
         "prompt": string;
         "queue": string;
+        "recorded": boolean;
         "replay_model_calls": boolean;
         "step": string;
         "target": string | null;
@@ -2221,6 +2432,10 @@ export interface Schemas {
     "task_id": string;
     "version": string;
   };
+  "TaskScores": {
+    "scores": Array<Schemas["Score"]>;
+    "task_id": string;
+  };
   "Team": {
     "members": Array<string>;
     "name": string;
@@ -2270,6 +2485,21 @@ export interface Schemas {
   };
   "Trace": {
     "resourceSpans": Array<Record<string, unknown>>;
+  };
+  "TrendTotals": {
+    "cost_usd": number;
+    "duration_seconds": {
+      "p50": number | null;
+      "p95": number | null;
+    };
+    "failures": number;
+    "runs": number;
+    "scores": Array<{
+      "count": number;
+      "mean": number;
+      "name": string;
+    }>;
+    "tokens": number;
   };
   "Trigger": {
     "action": string;
@@ -2388,6 +2618,7 @@ export interface Schemas {
     "complete": boolean;
     "group_by": "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "version" | "minute" | "hour" | "day";
     "groups": Array<Schemas["UsageGroup"]>;
+    "scope": "all" | "own";
     "totals": Schemas["UsageGroup"];
   };
   "User": {
@@ -2635,6 +2866,14 @@ export interface Operations {
     "options": Record<string, unknown>;
     "response": null;
   };
+  "DELETE /api/v1/backtests/{backtest_id}": {
+    "options": {
+      "path": {
+        "backtest_id": string | number;
+      };
+    };
+    "response": null;
+  };
   "DELETE /api/v1/cluster/members/{member_id}": {
     "options": {
       "path": {
@@ -2824,6 +3063,20 @@ export interface Operations {
     };
     "response": Schemas["TurnList"];
   };
+  "GET /api/v1/agents/{agent_id}/trends": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+      };
+      "query"?: {
+        "from"?: string;
+        "to"?: string;
+        "bucket"?: "minute" | "hour" | "day";
+        "split"?: "version" | "model" | "prompt";
+      };
+    };
+    "response": Schemas["AgentTrends"];
+  };
   "GET /api/v1/analytics/agents": {
     "options": {
       "query"?: {
@@ -2863,6 +3116,14 @@ export interface Operations {
       };
     };
     "response": Schemas["GraphResult"];
+  };
+  "GET /api/v1/analytics/regressions": {
+    "options": {
+      "query"?: {
+        "agent"?: string;
+      };
+    };
+    "response": Schemas["Regressions"];
   };
   "GET /api/v1/analytics/tasks": {
     "options": {
@@ -2933,6 +3194,31 @@ export interface Operations {
   "GET /api/v1/automation": {
     "options": Record<string, unknown>;
     "response": Schemas["AutomationStatus"];
+  };
+  "GET /api/v1/backtests": {
+    "options": {
+      "query"?: {
+        "agent"?: string;
+      };
+    };
+    "response": Schemas["BacktestList"];
+  };
+  "GET /api/v1/backtests/{backtest_id}": {
+    "options": {
+      "path": {
+        "backtest_id": string | number;
+      };
+    };
+    "response": Schemas["Backtest"];
+  };
+  "GET /api/v1/backtests/{backtest_id}/runs/{number}": {
+    "options": {
+      "path": {
+        "backtest_id": string | number;
+        "number": string | number;
+      };
+    };
+    "response": Schemas["BacktestComparison"];
   };
   "GET /api/v1/callback-keys": {
     "options": Record<string, unknown>;
@@ -3032,6 +3318,9 @@ export interface Operations {
         "created_after"?: string;
         "created_before"?: string;
         "q"?: string;
+        "tag"?: string;
+        "parent_id"?: string;
+        "children"?: boolean;
         "error"?: string;
         "error_group"?: string;
         "failed_after"?: string;
@@ -3216,6 +3505,34 @@ export interface Operations {
     };
     "response": Schemas["Schedule"];
   };
+  "GET /api/v1/scores": {
+    "options": {
+      "query"?: {
+        "status"?: "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+        "task_type"?: string;
+        "created_by"?: string;
+        "team"?: string;
+        "agent"?: string;
+        "queue"?: string;
+        "version"?: string;
+        "priority"?: number;
+        "created_after"?: string;
+        "created_before"?: string;
+        "q"?: string;
+        "tag"?: string;
+        "parent_id"?: string;
+        "children"?: boolean;
+        "error"?: string;
+        "error_group"?: string;
+        "failed_after"?: string;
+        "failed_before"?: string;
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["ScoredTaskList"];
+  };
   "GET /api/v1/secrets": {
     "options": {
       "query"?: {
@@ -3268,6 +3585,9 @@ export interface Operations {
         "created_after"?: string;
         "created_before"?: string;
         "q"?: string;
+        "tag"?: string;
+        "parent_id"?: string;
+        "children"?: boolean;
         "error"?: string;
         "error_group"?: string;
         "failed_after"?: string;
@@ -3434,6 +3754,14 @@ export interface Operations {
       };
     };
     "response": null;
+  };
+  "GET /api/v1/tasks/{task_id}/scores": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": Schemas["TaskScores"];
   };
   "GET /api/v1/tasks/{task_id}/stream": {
     "options": {
@@ -3893,6 +4221,21 @@ export interface Operations {
       "body"?: Schemas["Nothing"];
     };
     "response": Schemas["AutomationStatus"];
+  };
+  "POST /api/v1/backtests": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["BacktestRequest"];
+    };
+    "response": Schemas["Backtest"];
+  };
+  "POST /api/v1/backtests/{backtest_id}/cancel": {
+    "options": {
+      "path": {
+        "backtest_id": string | number;
+      };
+    };
+    "response": Schemas["Backtest"];
   };
   "POST /api/v1/chat/ag-ui": {
     "options": {

@@ -20,15 +20,19 @@ package struct BudgetReserver: Sendable {
     private static let bookingTime = Duration.seconds(10)
     /// How often a waiting call asks the log, which alone notices that a reservation has expired.
     private static let pollInterval = Duration.seconds(1)
+    private static let backtestPollInterval = Duration.milliseconds(25)
 
     private let cluster: any ClusterService
     private let key: TaskKey
     private let holder: StepHolder
+    /// The run whose backtest pays instead of the task.
+    private let backtest: BacktestPlace?
 
-    package init(cluster: any ClusterService, key: TaskKey, holder: StepHolder) {
+    package init(cluster: any ClusterService, key: TaskKey, holder: StepHolder, backtest: BacktestPlace? = nil) {
         self.cluster = cluster
         self.key = key
         self.holder = holder
+        self.backtest = backtest
     }
 
     var isSupported: Bool { cluster.state.supportsReservations }
@@ -55,6 +59,10 @@ package struct BudgetReserver: Sendable {
                 }
                 nextPoll = .now + Self.pollInterval
             }
+            guard backtest == nil else {
+                try? await Task.sleep(for: Self.backtestPollInterval)
+                continue
+            }
             let milliseconds = UInt64(Self.pollInterval / .milliseconds(1))
             _ = await cluster.waitForTask(budget.owner, milliseconds: milliseconds) { $0?.revision != revision }
         }
@@ -68,6 +76,14 @@ package struct BudgetReserver: Sendable {
         var command = newReservation(for: timeout)
         command.worstCaseMicroUsd = amount
         return (try? await propose(command)) == true ? command.id : nil
+    }
+
+    /// Marks the lease as over its budget if less than this cost is left, because the budget has then cut the response.
+    package func failIfSpent(by cost: UInt64) async {
+        guard let left = remaining()?.budget.left, left < cost else { return }
+        var command = newReservation(for: .zero)
+        command.microUsd = .max
+        _ = try? await propose(command)
     }
 
     /// Extends a reservation until the calling task is cancelled, because a stream can outlast its request's timeout.
@@ -88,6 +104,7 @@ package struct BudgetReserver: Sendable {
         command.isCurrent = true
         command.reservation = reservation
         command.usage.costMicroUsd = cost
+        if let backtest { command.backtest = backtest }
         await cluster.bookCost(command, tenant: key.tenant)
     }
 
@@ -99,8 +116,9 @@ package struct BudgetReserver: Sendable {
         return command
     }
 
-    private func remaining() -> (budget: RemainingBudget, revision: Revision?)? {
+    package func remaining() -> (budget: RemainingBudget, revision: Revision?)? {
         let state = cluster.state
+        if let backtest { return state.remainingBudget(ofBacktest: backtest.backtest).map { ($0, nil) } }
         return state.remainingBudget(of: key).map { ($0, state.task($0.owner)?.revision) }
     }
 

@@ -27,6 +27,18 @@ extension ClusterState {
         return Attribution(team: team, step: step, tags: tags, quotas: quotas)
     }
 
+    /// The calls of a backtest belong to no task or agent, so they stay out of their statistics.
+    public func account(of backtest: BacktestRecord, tags: [String]) -> SpendingAccount {
+        let spec = backtest.spec
+        var account = SpendingAccount(tenant: backtest.tenant, principal: spec.grant.user)
+        account.keyID = spec.grant.apiKey.isEmpty ? nil : currentKey(for: spec.grant.apiKey, tenant: backtest.tenant)
+        account.attribution = attribution(
+            tenant: backtest.tenant, keyID: account.keyID,
+            teams: user(tenant: backtest.tenant, name: spec.grant.user)?.record.spec.allTeams ?? [],
+            requestedTeam: spec.team.isEmpty ? nil : spec.team, tags: Set(tags + ["backtest", backtest.name]).sorted())
+        return account
+    }
+
     /// The user and the key that have started this run of a task pay for it. Nil if the state lacks the task.
     public func account(ofStep ordinal: UInt32, of key: TaskKey, tags: [String] = []) -> SpendingAccount? {
         guard let task = task(key) else { return nil }

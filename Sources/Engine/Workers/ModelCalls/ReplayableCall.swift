@@ -6,7 +6,7 @@ package import Providers
 import SwiftProtobuf
 import Telemetry
 
-/// A model call of an agent with `replay_model_calls`: it gets a stored response, or stores the one that it pays for.
+/// A model call that gets a stored response, or stores the one that it pays for.
 package struct ReplayableCall: Sendable {
     package struct Response: Sendable {
         package let body: [UInt8]
@@ -33,14 +33,37 @@ package struct ReplayableCall: Sendable {
     let identity: ModelCallIdentity
     /// The response that an earlier attempt got at this point, to a different request.
     var superseded: String?
+    /// Set in a backtest, which stores nothing.
+    var backtestRun: JobView?
+    var isRecorded = false
+    /// The agent has `record_days` without `replay_model_calls`, so a later attempt pays again.
+    var isOnlyRecorded = false
+    let bill = Bill()
+    private let start = ContinuousClock.now
 
     // MARK: Replaying
 
     /// Returns nil if the call must go to a provider.
     func replay() async throws(WorkerError) -> Response? {
-        let start = ContinuousClock.now
         guard let occurrence = try await take() else { return nil }
-        let bytes = try await content(of: try row(at: occurrence))
+        return try await response(in: try row(at: occurrence), of: cluster.state)
+    }
+
+    /// The same for the run of a backtest.
+    func replay(from record: RecordedStep) async throws(WorkerError) -> Response? {
+        let candidates = record.candidates(for: identity).map(\.record)
+        guard !candidates.isEmpty else { return nil }
+        var command = ModelResponseTaken()
+        command.holder = holder
+        command.caller = identity.caller
+        command.candidates = candidates.map(\.sequence)
+        let sequence = try await commit(.modelResponseTaken(command))
+        guard let row = candidates.first(where: { $0.sequence == sequence }) else { return nil }
+        return try await response(in: row, of: record.state)
+    }
+
+    private func response(in row: CheckpointRecord, of state: ClusterState) async throws(WorkerError) -> Response {
+        let bytes = try await state.content(of: row, in: key, reading: values)
         guard let stored = try? StoredModelResponse(serializedBytes: bytes), let body = try? stored.body.decoded()
         else {
             throw .storedResponseDamaged
@@ -49,7 +72,7 @@ package struct ReplayableCall: Sendable {
         entry.provider = stored.provider
         entry.model = stored.model
         entry.isReplayed = true
-        journal?.record(entry, prompt: [])
+        journal?.record(entry, prompt: nil)
         outcomes?.with("replayed").increment()
         return Response(body: body, isStream: stored.isStream, provider: stored.provider)
     }
@@ -68,6 +91,7 @@ package struct ReplayableCall: Sendable {
         while let match = cluster.state.modelResponse(
             to: identity.request, for: identity.caller, of: key, step: holder.step)
         {
+            if isOnlyRecorded, match.kind != .repeated { break }
             command.acceptsOtherBranch = ContinuousClock.now >= deadline
             if match.kind != .otherBranch || command.acceptsOtherBranch {
                 let occurrence = try await commit(.modelResponseTaken(command))
@@ -78,16 +102,22 @@ package struct ReplayableCall: Sendable {
         return nil
     }
 
-    private func content(of row: CheckpointRecord) async throws(WorkerError) -> [UInt8] {
-        guard row.details.hasFile else { return try await cluster.state.load(row.value) }
-        guard let values else { throw .noFileStore }
-        return try await WorkerError.offLoop { try await values.checkpoint(row.details.file, of: key) }
-    }
-
     // MARK: Storing
 
     /// Finishes even if the client has gone. After an error, the client must not get the end of the response.
     package func store(_ body: [UInt8], isStream: Bool, provider: ProviderID, model: String) async throws(WorkerError) {
+        guard backtestRun == nil else { return }
+        do throws(WorkerError) {
+            try await storeResponse(body, isStream: isStream, provider: provider, model: model)
+        } catch {
+            // A backtest pays for a response that the record lacks.
+            if !isOnlyRecorded { throw error }
+        }
+    }
+
+    private func storeResponse(
+        _ body: [UInt8], isStream: Bool, provider: ProviderID, model: String
+    ) async throws(WorkerError) {
         guard body.count <= Self.responseBytes else { throw Self.overLimit }
         try await WorkerError.offLoop {
             var response = StoredModelResponse()
@@ -117,7 +147,7 @@ package struct ReplayableCall: Sendable {
                     continue
                 }
                 // A file that no row names goes with its task.
-                guard error.isServerFault, ContinuousClock.now < deadline else { throw error }
+                guard error.isServerFault, !isOnlyRecorded, ContinuousClock.now < deadline else { throw error }
                 try? await Task.sleep(for: Self.storeBackoff)
             }
         }
@@ -141,6 +171,14 @@ package struct ReplayableCall: Sendable {
         command.checkpoint.holder = holder
         command.checkpoint.name = identity.request
         command.checkpoint.details.modelCaller = identity.caller
+        if isRecorded {
+            var totals = ModelTotals()
+            totals.costMicroUsd = UInt64(clamping: bill.cost.amount)
+            totals.tokens = UInt64(clamping: bill.usage.input + bill.usage.output)
+            totals.milliseconds = UInt64((ContinuousClock.now - start) / .milliseconds(1))
+            command.checkpoint.details.modelCall = totals
+            command.checkpoint.details.isOnlyRecorded = isOnlyRecorded
+        }
         if let file {
             command.checkpoint.details.file = file
         } else {

@@ -11,16 +11,19 @@ import TextEncoding
 /// ends, and adds it to the task's cost and journal.
 package struct TaskMeter: Sendable {
     private static let leaseWatchMilliseconds: UInt64 = 60_000
+    /// No change of a task shows that the run of a backtest has ended.
+    private static let runPoll = Duration.milliseconds(200)
 
     private let cluster: any ClusterService
     private let key: TaskKey
     private let holder: StepHolder
     private let journal: StepJournal?
-    private let bill = Bill()
-    package var prompt: [ChatMessage]
+    private let bill: Bill
+    package var prompt: ModelPrompt?
     /// Nil unless the response must be stored.
     package let replayable: ReplayableCall?
     private var start = ContinuousClock.now
+    private let reserver: BudgetReserver
     private let reservation: RequestReservation
     /// Whether the task's budget, not the request's own, bounds the call.
     private var limitsCall: Bool = false
@@ -28,28 +31,34 @@ package struct TaskMeter: Sendable {
     /// Nil for every other credential. A meter must be booked, which frees its reservation.
     /// - Parameter costs: what the call would cost at each provider that may get it.
     package init?(
-        _ caller: Principal, on cluster: any ClusterService, journal: JournalRecorder, prompt: [ChatMessage],
+        _ caller: Principal, on cluster: any ClusterService, journal: JournalRecorder, prompt: ModelPrompt?,
         replayable: ReplayableCall?, _ options: inout RoutingOptions, costs: (RoutingOptions) -> [CostEstimate]
     ) async throws(WorkerError) {
         guard case .lease(let id, let step) = caller.credential, let key = TaskKey(tenant: caller.tenant, id: id)
         else { return nil }
-        guard let task = cluster.state.task(key), let job = task.record.job(ofStep: step), job.hasLease else {
-            throw .modelCallClosed
-        }
+        let run = replayable?.backtestRun
+        guard let task = run?.task ?? cluster.state.task(key), let job = run?.record ?? task.record.job(ofStep: step),
+            job.hasLease
+        else { throw .modelCallClosed }
+        bill = replayable?.bill ?? Bill()
         self.cluster = cluster
         self.key = key
         self.prompt = prompt
         self.replayable = replayable
-        self.journal = journal.journal(ofStep: step, attempt: job.claims, of: key)
+        self.journal = run == nil ? journal.journal(ofStep: step, attempt: job.claims, of: key) : nil
         holder = .with { holder in
             holder.taskID = id
             holder.step = step
             holder.leaseSha256 = job.lease.sha256
         }
-        reservation = RequestReservation(BudgetReserver(cluster: cluster, key: key, holder: holder))
+        reserver = BudgetReserver(cluster: cluster, key: key, holder: holder, backtest: run?.backtestPlace)
+        reservation = RequestReservation(reserver)
         options.bill = bill
         reservation.attach(to: &options)
-        guard var left = cluster.state.remainingBudget(of: key)?.left else { return }
+        guard var left = reserver.remaining()?.budget.left else {
+            if run != nil { throw .modelCallClosed }
+            return
+        }
         if cluster.state.supportsReservations {
             let allowed = costs(options).filter { $0.expected <= options.maximumCost ?? $0.expected }
             left = try await reserve(oneOf: allowed, for: options.budget)
@@ -66,7 +75,10 @@ package struct TaskMeter: Sendable {
 
     package var recordsResponse: Bool { journal?.recordsPrompts == true }
 
-    package var hasLeaseEnded: Bool { !isLeased(cluster.state.task(key)) }
+    package var hasLeaseEnded: Bool {
+        guard let lease = replayable?.backtestRun?.record.leaseID else { return !isLeased(cluster.state.task(key)) }
+        return cluster.state.readableJob(leased: lease) == nil
+    }
 
     private func isLeased(_ task: TaskView?) -> Bool {
         task?.record.job(ofStep: holder.step)?.lease.sha256 == holder.leaseSha256
@@ -99,7 +111,11 @@ package struct TaskMeter: Sendable {
 
     private func waitForEndOfLease() async {
         while !Task.isCancelled, !hasLeaseEnded {
-            _ = await cluster.waitForTask(key, milliseconds: Self.leaseWatchMilliseconds) { !isLeased($0) }
+            if replayable?.backtestRun == nil {
+                _ = await cluster.waitForTask(key, milliseconds: Self.leaseWatchMilliseconds) { !isLeased($0) }
+            } else {
+                try? await Task.sleep(for: Self.runPoll)
+            }
         }
     }
 
@@ -178,7 +194,7 @@ package struct TaskMeter: Sendable {
     /// The response waits for the commit, so that the worker's next call sees the cost.
     private func book(_ call: ModelCall, response: ChatCompletion?) async {
         var call = call
-        call.response = response.map { ChatMessage(.assistant, $0.refusal ?? $0.text, toolCalls: $0.toolCalls) }
+        if let response { call.setResponse(response) }
         call.isChanged = replayable?.superseded != nil
         journal?.record(call, prompt: prompt)
         var command = UsageReported()
@@ -190,9 +206,16 @@ package struct TaskMeter: Sendable {
         command.usage.inputTokens = UInt64(clamping: call.usage.input)
         command.usage.outputTokens = UInt64(clamping: call.usage.output)
         command.usage.costMicroUsd = UInt64(clamping: call.cost.amount)
+        if let place = replayable?.backtestRun?.backtestPlace {
+            command.backtest = place
+            command.milliseconds = UInt64((ContinuousClock.now - start) / .milliseconds(1))
+        }
         reservation.complete(&command)
         guard call.usage.input + call.usage.output > 0 || call.cost > .zero || command.reservation != 0 else { return }
         await cluster.bookCost(command, tenant: key.tenant)
+        if command.hasBacktest, response?.finish == .length {
+            await reserver.failIfSpent(by: command.usage.costMicroUsd)
+        }
     }
 }
 

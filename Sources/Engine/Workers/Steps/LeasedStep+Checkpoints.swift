@@ -60,7 +60,7 @@ extension LeasedStep {
             if let file, !error.isServerFault { await values.discard(file.id) }
             throw error
         }
-        if isNew, file == nil { return true }
+        if isNew, file == nil || command.details.hasModelCaller { return true }
         if let file, !isNew { await values.discard(file.id) }
         guard let stored = checkpoint(named: command.name) else { throw staleLease }
         if isNew {

@@ -15,11 +15,25 @@ package struct HistoryPage: Sendable {
     private let length: Int
 
     /// - Parameter start: a negative one counts from the end.
+    private init(start: Int, length: Int) {
+        self.start = start < 0 ? max(0, length + start) : min(start, length)
+        self.length = length
+    }
+
+    package init(of history: [[UInt8]], start: Int, limit: Int?) {
+        self.init(start: start, length: history.count)
+        var bytes = 0
+        for item in history[self.start...].prefix(min(limit ?? .max, Self.itemLimit)) where bytes < Self.byteLimit {
+            items.append(item)
+            bytes += item.count
+        }
+    }
+
     package static func read(
         _ found: FoundConversation, start: Int, limit: Int?, with reader: ConversationReader
     ) async throws(Problem) -> HistoryPage {
         let length = Int(clamping: found.record.historyLength)
-        var page = HistoryPage(start: start < 0 ? max(0, length + start) : min(start, length), length: length)
+        var page = HistoryPage(start: start, length: length)
         var bytes = 0
         while bytes < byteLimit {
             let numbers = found.record.itemNumbers(from: UInt64(page.start + page.items.count))

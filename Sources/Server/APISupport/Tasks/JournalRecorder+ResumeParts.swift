@@ -24,7 +24,7 @@ extension JournalRecorder {
             }
             let parts = stored.compactMap(ResumePart.init(stored:))
             guard parts.count == stored.count else { throw Problem(.wrongState, "the task's checkpoints are damaged") }
-            return parts
+            return parts.first?.head.hasRecordedSpec == true ? nil : parts
         }
     }
 }

@@ -31,6 +31,7 @@ extension Problem {
             self.init(.rateLimited, "other model calls of the task have reserved the rest of its budget_usd")
         case .tooLarge(let message): self.init(.tooLarge, message)
         case .invalid(let field, let reason): self = .invalid(field, reason)
+        case .noRecord(let reason): self.init(.valueLost, reason)
         case .storedResponseDamaged: self.init(.valueLost, "the stored response to this model call is damaged")
         case .responseStoredByOtherCall:
             self.init(

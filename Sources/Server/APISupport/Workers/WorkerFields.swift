@@ -1,5 +1,4 @@
 package import APICore
-import AgentRuntime
 package import ClusterState
 package import JSON
 import SwiftProtobuf
@@ -46,15 +45,5 @@ extension JobView {
 extension ClusterState {
     package func bytes(of payload: Payload) async throws(Problem) -> [UInt8] {
         try await Problem.reporting { try await load(payload) }
-    }
-}
-
-extension AgentResult.DataFile {
-    /// Nil unless the value of this result is in the file store.
-    package init?(inResult result: [UInt8]) {
-        guard let member = RawJSON.member("data_file", of: result),
-            let file = try? AgentJSON.decode(Self.self, from: member)
-        else { return nil }
-        self = file
     }
 }

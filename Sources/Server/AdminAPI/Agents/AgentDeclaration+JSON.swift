@@ -67,6 +67,7 @@ extension AgentDeclaration {
         json.field("child_task_types", strings: view.record.spec.childTaskTypes)
         json.field("cancel_grace_seconds", view.record.spec.cancelGraceSeconds)
         json.field("replay_model_calls", view.record.spec.replayModelCalls)
+        json.field("record_days", view.record.spec.recordDays)
         if view.record.spec.isConversation {
             json.field("conversation", true)
             json.field("idle_seconds", view.record.spec.idleSeconds)

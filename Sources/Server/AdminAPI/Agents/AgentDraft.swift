@@ -23,7 +23,7 @@ struct AgentDraft {
             "shared",
         ] + workerFields
     private static let workerFields = [
-        "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation", "idle_seconds",
+        "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation", "idle_seconds", "record_days",
     ]
 
     /// - Parameter known: what the agent is now; empty for a new one. Only the fields that the body has are changed.
@@ -50,6 +50,7 @@ struct AgentDraft {
             spec.childTaskTypes = []
             spec.cancelGraceSeconds = 0
             spec.replayModelCalls = false
+            spec.recordDays = 0
             spec.isConversation = false
         }
         if !spec.isConversation {
@@ -104,6 +105,11 @@ struct AgentDraft {
                 return refuse(field, "must be a whole number from 0 to \(longest)")
             }
             spec.cancelGraceSeconds = UInt32(seconds)
+        case "record_days":
+            guard let days = value.integerValue, (0...Int64(BacktestLimits.recordDays)).contains(days) else {
+                return refuse(field, "must be a whole number from 0 to \(BacktestLimits.recordDays)")
+            }
+            spec.recordDays = UInt32(days)
         case "conversation":
             guard case .bool(let flag) = value.value else {
                 return refuse(field, "must be a boolean, not \(value.typeName)")

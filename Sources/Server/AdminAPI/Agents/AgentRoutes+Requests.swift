@@ -160,6 +160,7 @@ extension AgentRoutes {
         if spec.isConversation {
             try cluster.state.require(version: ClusterState.conversationsSince, for: "an agent with conversations")
         }
+        if spec.recordDays > 0 { try cluster.state.require(version: ClusterState.backtestsSince, for: "record_days") }
         if spec.hasDurabilityFields {
             try cluster.state.require(
                 version: ClusterState.journalSince, for: "child_task_types, cancel_grace_seconds or replay_model_calls")

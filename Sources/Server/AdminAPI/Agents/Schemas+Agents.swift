@@ -56,6 +56,7 @@ extension Schemas {
         "cancel_grace_seconds": whole(0...Int(Limits.version1.cancelGraceSeconds)),
         "conversation": ["type": "boolean", "description": "The agent runs only the turns of conversations."],
         "idle_seconds": whole(0...Int(ConversationLimits.idleSeconds)),
+        "record_days": whole(0...Int(BacktestLimits.recordDays)),
         "replay_model_calls": [
             "type": "boolean", "description": "Model calls that a worker makes with its lease are checkpoints.",
         ],
@@ -98,6 +99,7 @@ extension Schemas {
             ],
             "team": nullable(string), "shared": boolean, "queue": nullable(string), "max_turns": nullable(integer),
             "child_task_types": list(of: string), "cancel_grace_seconds": integer, "replay_model_calls": boolean,
+            "record_days": integer,
             "conversation": boolean, "idle_seconds": integer,
             "prompt": string, "model": nullable(string), "version": integer, "created_by": string, "created_at": time,
             "updated_by": string, "updated_at": time, "revision": integer,

@@ -17,8 +17,7 @@ extension GatewayRoutes {
     func replaying(_ call: Call, or respond: (ReplayableCall?) async throws(Problem) -> Answer) async throws(Problem)
         -> Answer
     {
-        guard case .lease(let id, _) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
-        else { return try await respond(nil) }
+        guard case .lease = call.caller.credential else { return try await respond(nil) }
         // The step may have got another lease while the body arrived.
         guard let token = LeaseToken(authorization: call.modelCredential),
             let job = token.readableJob(in: cluster.state)
@@ -28,16 +27,29 @@ extension GatewayRoutes {
             return try await respond(nil)
         }
         let holder = token.holder
-        let found = try await Problem.offLoop {
+        let found = try await Problem.offLoop { () -> ModelReplay.Lookup in
+            let body = try promptBody(call)
             let identity = ModelCallIdentity(
-                route: call.template, body: try promptBody(call), source: call.body, origin: try origin(of: call),
+                route: call.template, body: body, source: call.body, origin: try origin(of: call),
                 holder: holder)
-            return try await replay.lookUp(identity, of: key, job: job.record, holder: holder)
+            let found = try await replay.lookUp(identity, of: job, holder: holder)
+            if case .missing = found, job.isDryReplay, body.contains(where: Self.offersRemoteTools) {
+                var problem = Problem(WorkerError.dryReplay)
+                problem.detail = "a backtest sends no new request with MCP servers, whose tools the provider would run"
+                throw problem
+            }
+            return found
         }
         switch found {
         case .stored(let response): return Answer(replaying: response)
         case .missing(let replayable): return try await respond(replayable)
         }
+    }
+
+    private static func offersRemoteTools(_ member: JSONMember) -> Bool {
+        guard case .array(let elements) = member.value.value, !elements.isEmpty else { return false }
+        return member.name == "mcp_servers"
+            || member.name == "tools" && elements.contains { $0["type"]?.stringValue == "mcp" }
     }
 
     private func origin(of call: Call) throws(Problem) -> ModelCallIdentity.Origin {

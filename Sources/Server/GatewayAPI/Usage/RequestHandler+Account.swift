@@ -61,9 +61,13 @@ extension RequestHandler {
             account.keyID = "operator"
             if !tags.isEmpty { account.attribution = Attribution(tags: tags) }
             return account
-        case .lease(let id, let step):
-            let key = TaskKey(tenant: caller.tenant, id: id)
-            guard let account = key.flatMap({ cluster.state.account(ofStep: step, of: $0, tags: tags) }) else {
+        case .lease(_, let step):
+            let state = cluster.state
+            let job = LeaseToken(authorization: call.modelCredential)?.readableJob(in: state)
+            if let place = job?.backtestPlace, let backtest = state.backtest(place.backtest) {
+                return state.account(of: backtest, tags: tags)
+            }
+            guard let account = job.flatMap({ state.account(ofStep: step, of: $0.task.key, tags: tags) }) else {
                 throw Problem(.unauthenticated, "the lease has ended")
             }
             return account

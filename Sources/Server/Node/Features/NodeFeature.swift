@@ -44,6 +44,7 @@ enum NodeFeatures {
         ClusterFeature.self,
         AccountsFeature.self,
         AnalyticsFeature.self,
+        TrendsFeature.self,
         DashboardFeature.self,
         InputsFeature.self,
         KeyringFeature.self,

@@ -19,8 +19,9 @@ struct WorkersFeature: NodeFeature {
             work, EmitRoute(work, redactor: node.configuration.privacy.redactor(for: .storedOutput)),
             QueueRoutes(api.context, presence: node.workers.presence),
             DeploymentRoutes(api.context, presence: node.workers.presence), MoveRoute(work), ExportRoute(work),
+            BacktestRoutes(work),
         ]
-        duties = [node.workers.leases.duty]
+        duties = node.workers.duties
         services = [BackgroundService(from: .beforeListening, node.workers.run)]
     }
 }

@@ -12,7 +12,7 @@ struct JournalBatch: Sendable {
         var entries: [JournalEntry] = []
         /// Whether what PostgreSQL may keep for an earlier resume, or in the file store, has to be replaced.
         var replacesValues: Bool
-        /// Empty if the task cannot be resumed.
+        /// Empty if the task can be neither resumed nor backtested.
         var parts: [SealedBytes] = []
         var resumableUntil: WallTime
         /// Nil if PostgreSQL's stream stays as it is.
@@ -24,18 +24,19 @@ struct JournalBatch: Sendable {
             guard state.keepsJournal, task.status.isTerminal else { return nil }
             // A task that failed while it was being restored keeps what PostgreSQL has.
             let keepsStoredParts = record.isResumable && record.hasRestore
-            replacesValues =
-                !keepsStoredParts && (record.isResumable || record.attempt > 1 || record.checkpointFileBytes > 0)
+            let hasParts = record.isResumable || record.recordDays > 0
+            replacesValues = !keepsStoredParts && (hasParts || record.attempt > 1 || record.checkpointFileBytes > 0)
             guard replacesValues || record.hasStream || record.checkpoints > 0 || record.notes > 0 else { return nil }
             key = task.key
             let completed = state.clock.lifetimeStart(of: record.completedWall)
             completedAt = WallTime(stored: completed)
-            resumableUntil = WallTime(stored: min(completed, 1 << 60) + UInt64(policy.resumeDays) * day)
+            let days = record.isResumable ? UInt64(policy.resumeDays) : UInt64(record.recordDays)
+            resumableUntil = WallTime(stored: min(completed, 1 << 60) + days * day)
             let state = try state.withHistory(of: task.key)
             let journal = StateJournal(task, in: state, policy: policy)
             for row in journal.rows { entries.append(try journal.entry(row, in: state)) }
             stream = try StreamSQL.stream(of: task, in: state)
-            guard record.isResumable, replacesValues else { return }
+            guard hasParts, replacesValues else { return }
             parts = try state.resumeParts(of: task)?.map { SealedBytes(keyID: "", bytes: $0) } ?? []
         }
 

@@ -116,6 +116,20 @@ public struct JournalStore: Sendable {
         return parts
     }
 
+    /// The tasks among these whose parts have not expired.
+    public func tasksWithParts(among ids: [String], tenant: String, in cluster: ClusterIdentity)
+        async throws(StorageError) -> [String]
+    {
+        let wanted = RowSet(columns: ["tenant": .text, "task_id": .text])
+        let statement = PostgresStatement(
+            """
+            SELECT p.task_id FROM task_resumes p, \(wanted.source)
+            WHERE p.tenant = r.tenant AND p.task_id = r.task_id AND p.part = 0 AND p.expires_at > now()
+            """, wanted.values(ids.map { [.text(tenant.storable), .text($0)] }))
+        return try await pool.rows(statement, of: cluster, operation: "resume_read", timeout: Self.timeout)
+            .decoded { row throws(PostgresError) -> String in try row.decode("task_id") }
+    }
+
     func sealedParts(
         of task: TaskKey, in cluster: ClusterIdentity, unexpiredAt settled: UInt64 = 0
     ) async throws(ResumeError) -> [SealedBytes] {

@@ -1,0 +1,89 @@
+package import ClusterState
+import SwiftProtobuf
+
+/// What a completed step has stored, for the run of a backtest.
+package struct RecordedStep: Sendable {
+    /// The start of the name of the hidden checkpoint with a `TurnRecording`. The attempt follows.
+    package static let turnPrefix = "(model) turn "
+
+    /// It has only this task.
+    package let state: ClusterState
+    package let task: TaskView
+    package let step: UInt32
+    package let row: StepRecord
+    /// The model responses that have led to the result, in the order of storing.
+    package let responses: [CheckpointView]
+    private let responsesByRequest: [Substring: [CheckpointView]]
+
+    /// Nil unless the parts are a record of this step.
+    init?(step: UInt32, of key: TaskKey, parts: [ResumePart]) {
+        guard let head = parts.first?.head, head.hasRecordedSpec else { return nil }
+        state = ClusterState().including(key, spec: head.recordedSpec, parts: parts)
+        guard let task = state.task(key), task.record.binding(ofStep: step)?.recordDays ?? 0 > 0,
+            let row = parts.flatMap(\.steps).last(where: { $0.step == step })?.record
+        else { return nil }
+        self.task = task
+        self.step = step
+        self.row = row
+        responses = Self.effectiveResponses(among: state.checkpoints(of: key, step: step))
+        responsesByRequest = Dictionary(grouping: responses) { Self.requestDigest(in: $0.name) }
+    }
+
+    /// Without `replay_model_calls`, an attempt pays again for the calls of the checkpoints that it runs again.
+    private static func effectiveResponses(among rows: [CheckpointView]) -> [CheckpointView] {
+        let all = rows.filter { $0.record.isModelResponse && !$0.name.hasPrefix(turnPrefix) }
+        let lastAttempts = Dictionary(all.map { ($0.callingCheckpoint, $0.record.attempt) }, uniquingKeysWith: max)
+        let effective = all.filter { row in
+            row.record.details.isOnlyRecorded
+                ? row.record.attempt == lastAttempts[row.callingCheckpoint]
+                : !row.record.details.modelCaller.isSuperseded
+        }
+        return effective.sorted { $0.record.sequence < $1.record.sequence }
+    }
+
+    private static func requestDigest(in name: String) -> Substring {
+        name.split(separator: " ").last?.prefix { $0 != "#" } ?? ""
+    }
+
+    /// The responses to equal requests. Those of the same checkpoint and branch come first.
+    func candidates(for identity: ModelCallIdentity) -> [CheckpointView] {
+        func rank(_ row: CheckpointView) -> (Int, Int, UInt64) {
+            let caller = row.record.details.modelCaller
+            return (
+                caller.checkpoint == identity.caller.checkpoint ? 0 : 1,
+                caller.branch == identity.caller.branch ? 0 : 1, row.record.sequence
+            )
+        }
+        return responsesByRequest[Self.requestDigest(in: identity.request), default: []].sorted { rank($0) < rank($1) }
+    }
+
+    /// The innermost checkpoints whose functions have called a model.
+    package var modelCheckpoints: [String] { Set(responses.map(\.callingCheckpoint)).subtracting([""]).sorted() }
+
+    package func checkpoint(named name: String) -> CheckpointRecord? {
+        state.checkpoint(name, of: task.key, step: step)
+    }
+
+    /// Nil if the step is no turn, or the recording could not be stored.
+    package func turn(reading values: ValueStore) async throws(WorkerError) -> TurnRecording? {
+        guard let stored = checkpoint(named: "\(Self.turnPrefix)\(row.claims)") else { return nil }
+        let bytes = try await state.content(of: stored, in: task.key, reading: values)
+        return try? TurnRecording(serializedBytes: bytes)
+    }
+}
+
+extension CheckpointView {
+    /// Of a model response: the checkpoint whose function has made the call; empty for none.
+    package var callingCheckpoint: String { record.details.modelCaller.checkpoint }
+}
+
+extension ClusterState {
+    /// The value of a checkpoint, from the log or the file store.
+    package func content(of row: CheckpointRecord, in task: TaskKey, reading values: ValueStore?)
+        async throws(WorkerError) -> [UInt8]
+    {
+        guard row.details.hasFile else { return row.value.isEmpty ? [] : try await load(row.value) }
+        guard let values else { throw .noFileStore }
+        return try await WorkerError.offLoop { try await values.checkpoint(row.details.file, of: task) }
+    }
+}

@@ -1,0 +1,208 @@
+import AgentRuntime
+package import ClusterState
+import FoundationEssentials
+package import JSON
+package import Storage
+import SwiftProtobuf
+import TextEncoding
+
+/// What a worker reports about the run of a backtest.
+package struct RunReport: Sendable {
+    /// A call that has not simply got its record.
+    package struct Call: Sendable {
+        let name: String
+        let recorded: String?
+        let before: JSONValue?
+        let after: JSONValue?
+
+        package init(name: String, recorded: String?, before: JSONValue?, after: JSONValue?) {
+            self.name = name
+            self.recorded = recorded
+            self.before = before
+            self.after = after
+        }
+    }
+
+    package var outcome = ReplayOutcomeCode.failed
+    package var message = ""
+    package var calls: [Call] = []
+    package var hidden: [String] = []
+    package var skipped: [String] = []
+    /// Nil unless the agent has returned.
+    package var result: WorkerResult?
+    package var change: ConversationChange?
+
+    package init() {}
+}
+
+/// Compares the run of a backtest with its record.
+package struct RunComparison: Sendable {
+    private struct Pair {
+        let name: String
+        let before: JSONValue?
+        let after: JSONValue?
+    }
+
+    private static let rowsWithRecords = 40
+    private static let longestText = 16 << 10
+    private static let shortestText = 128
+
+    /// The recorded result and the new one, both redacted.
+    package let before: JSONValue
+    package let after: JSONValue?
+    private let run: RunReport
+    private let record: RecordedStep
+    private let replay: ReplayRecord
+    private let backtest: BacktestRecord
+    private var calls: [Pair] = []
+    /// What the step has produced besides its result, where that differs.
+    private var changedOutputs: [Pair] = []
+
+    package init(
+        _ run: RunReport, with record: RecordedStep, replay: ReplayRecord, of backtest: BacktestRecord,
+        values: ValueStore
+    ) async throws {
+        self.run = run
+        self.record = record
+        self.replay = replay
+        self.backtest = backtest
+        let stored = try await record.state.load(record.row.result)
+        let document = JSONValue.read(stored)
+        if let file = AgentResult.DataFile(inResult: stored) {
+            before = JSONValue.read(try await values.result(file, of: record.task.key)) ?? .null
+        } else {
+            before = document?["data"] ?? .null
+        }
+        after = run.result.flatMap { JSONValue.read($0.data) }
+        try await pairCalls(values)
+        guard let result = run.result else { return }
+        var outputs =
+            result.output.map { [Pair(name: "output", before: document?["output"], after: .string($0))] } ?? []
+        if let turn = try await record.turn(reading: values) { outputs += try pairs(of: turn) }
+        changedOutputs = outputs.filter { $0.before != $0.after }
+    }
+
+    private mutating func pairCalls(_ values: ValueStore) async throws {
+        let skipped = run.skipped.map { RunReport.Call(name: $0, recorded: $0, before: nil, after: nil) }
+        let all = run.calls + skipped
+        for call in all.count > Self.rowsWithRecords ? all.prefix(Self.rowsWithRecords - 1) + all.suffix(1) : all[...] {
+            var old = call.before
+            if old == nil, let row = call.recorded.flatMap(record.checkpoint), !row.isModelResponse {
+                old =
+                    row.details.hasFile
+                    ? .string("(\(row.details.file.length) bytes)")
+                    : JSONValue.read(try await record.state.content(of: row, in: record.task.key, reading: values))
+            }
+            calls.append(Pair(name: call.name, before: old, after: call.after))
+        }
+    }
+
+    private func pairs(of turn: TurnRecording) throws -> [Pair] {
+        let change = run.change ?? ConversationChange()
+        let initial = JSONValue.read([UInt8](turn.start))?["state"]
+        let state = Pair(
+            name: "state", before: JSONValue.read([UInt8](turn.newState)) ?? initial,
+            after: change.hasState ? JSONValue.read(try change.state.decoded()) : initial)
+        // Frameworks put times and IDs into the history, so it counts only where it may be the whole reply.
+        guard before == .null, replay.madePaidCalls else { return [state] }
+        let history = Pair(
+            name: "history", before: .array(turn.newItems.compactMap { JSONValue.read([UInt8]($0)) }),
+            after: .array(try change.items.compactMap { JSONValue.read(try $0.decoded()) }))
+        return [state, history]
+    }
+
+    // MARK: The outcome
+
+    package func report(redacting policy: JournalPolicy) -> BacktestReport {
+        var report = BacktestReport()
+        let verdict = verdict()
+        report.outcomeCode = verdict.outcome
+        report.comparison = comparison(saying: verdict.message, policy)
+        let taken = Set(replay.taken.map(\.sequence))
+        for response in record.responses {
+            let call = response.record.details.modelCall
+            let path = "\(response.callingCheckpoint)/"
+            report.before.add(call)
+            if taken.contains(response.record.sequence) || run.hidden.contains(where: { path.hasPrefix("\($0)/") }) {
+                report.reused.add(call)
+            }
+        }
+        return report
+    }
+
+    private func verdict() -> (outcome: BacktestOutcomeCode, message: String) {
+        // An agent that has caught the refusal has not done what it would do in production.
+        if replay.job.lease.isOverBudget { return (.failed, "the backtest's budget_usd does not cover a model call") }
+        guard run.outcome == .matches else { return (run.outcome == .diverged ? .diverged : .failed, run.message) }
+        if let name = run.skipped.first { return (.different, "the run has not called \"\(name)\"") }
+        if before != after { return (.different, "the result differs") }
+        if let output = changedOutputs.first { return (.different, "the \(output.name) differs") }
+        return hidingReason().map { (.hidden, $0) } ?? (.same, "")
+    }
+
+    /// Why an equal result does not show that the change is harmless.
+    private func hidingReason() -> String? {
+        let old = record.state.instructions(ofStep: record.step, of: record.task) ?? Instructions()
+        let models = [old.model, backtest.spec.model].map { $0.isEmpty ? "auto" : $0 }
+        let hasNewInstructions = old.prompt != backtest.spec.prompt || models[0] != models[1]
+        let hasNewVersion = record.task.record.binding(ofStep: record.step)?.version != replay.job.lease.version
+        if let name = run.hidden.first, hasNewInstructions || hasNewVersion || replay.madePaidCalls {
+            let cause = "\"\(name)\" had called a model and is not read-only, so its record was used"
+            return run.message.isEmpty ? cause : run.message
+        }
+        guard hasNewInstructions, !replay.madePaidCalls, !record.responses.isEmpty else { return nil }
+        return "no model request has changed, so the agent does not use the new ctx.model or ctx.prompt"
+    }
+
+    // MARK: Side by side
+
+    /// Shortens the texts, and then drops rows from the middle, until the comparison fits.
+    private func comparison(saying message: String, _ policy: JournalPolicy) -> BacktestComparison {
+        let limit = BacktestLimits.comparisonBytes(amongRuns: backtest.runs.count)
+        func text(_ value: JSONValue) -> String {
+            if let plain = value.stringValue { return policy.redacted(plain, cutTo: Self.longestText + 1) }
+            return String(decoding: policy.redacted(json: value.written()), as: UTF8.self)
+        }
+        var comparison = BacktestComparison()
+        let first = message.isEmpty ? nil : calls.first?.name ?? (before == after ? run.hidden.first : nil)
+        comparison.checkpoint = policy.redacted(first ?? "", cutTo: limit / 8)
+        comparison.message = policy.redacted(message, cutTo: limit / 3)
+        comparison.rows = (calls + changedOutputs + [Pair(name: "result", before: before, after: after)]).map { pair in
+            var row = ComparisonRow()
+            row.name = policy.redact(pair.name)
+            if let old = pair.before { row.before = text(old) }
+            if let new = pair.after { row.after = text(new) }
+            return row
+        }
+        var length = Self.longestText
+        repeat {
+            for place in comparison.rows.indices { comparison.rows[place].shorten(to: length) }
+            length /= 2
+        } while comparison.byteCount > limit && length >= Self.shortestText
+        while comparison.byteCount > limit, comparison.rows.count > 1 {
+            comparison.rows.remove(at: (comparison.rows.count - 1) / 2)
+        }
+        return comparison
+    }
+}
+
+extension ComparisonRow {
+    fileprivate mutating func shorten(to bytes: Int) {
+        if before.utf8.count > bytes { before = before.cut(toBytes: bytes) + "…" }
+        if after.utf8.count > bytes { after = after.cut(toBytes: bytes) + "…" }
+    }
+}
+
+extension BacktestOutcomeCode {
+    /// Nil while the run has no outcome.
+    package var name: String? {
+        switch self {
+        case .same: "same"
+        case .different: "different"
+        case .diverged: "diverged"
+        case .hidden: "hidden"
+        case .failed: "failed"
+        case .undecided, .UNRECOGNIZED: nil
+        }
+    }
+}

@@ -1,0 +1,86 @@
+import APICore
+import APISupport
+import ClusterState
+import JSON
+import Storage
+import SwiftProtobuf
+import Telemetry
+import Workers
+
+extension BacktestRecord {
+    func writeSummary(to json: inout JSONWriter) {
+        json.field("backtest_id", name)
+        json.field("agent", spec.agent)
+        json.field("status", isRunning ? "running" : isCancelled ? "cancelled" : "completed")
+        json.field("created_by", spec.grant.user)
+        json.field("created_at", WallTime(unsigned: createdWall).rfc3339)
+        json.field("completed_at", isRunning ? nil : WallTime(unsigned: endedWall).rfc3339)
+        json.field("version", version: spec.version)
+        json.field("model", spec.model.isEmpty ? ModelChoice.automatic : spec.model)
+        json.field("scorer", spec.scorer.isEmpty ? nil : spec.scorer)
+        json.field("budget_usd", decimal: spec.budgetMicroUsd, digits: 6)
+        json.field("spent_usd", decimal: runs.indices.map(spent).reduce(0, &+), digits: 6)
+        json.field("total", runs.count)
+        json.field("finished", runs.count { $0.outcomeCode != .undecided })
+        json.name("outcomes")
+        json.object { json in
+            for outcome in BacktestOutcomeCode.allCases {
+                guard let name = outcome.name else { continue }
+                json.name(name)
+                json.integer(runs.count { $0.outcomeCode == outcome })
+            }
+        }
+    }
+
+    func write(in state: ClusterState, to json: inout JSONWriter) {
+        writeSummary(to: &json)
+        json.field("prompt", spec.prompt)
+        json.name("runs")
+        json.array(of: runs.indices) { json, number in
+            let run = runs[number]
+            json.object { json in
+                json.field("number", number)
+                run.writeOutcome(state.comparison(ofRun: number, in: self), to: &json)
+                json.field("before", object: run.before.write)
+                json.field("after", object: run.after.write)
+                json.field("spent_usd", decimal: spent(onRun: number), digits: 6)
+                json.field("score", raw: run.score.isEmpty ? nil : Array(run.score.utf8))
+                json.field("score_task_id", run.scoreTaskID.isEmpty ? nil : run.scoreTaskID)
+            }
+        }
+    }
+
+    func writeComparison(ofRun number: Int, in state: ClusterState, to json: inout JSONWriter) {
+        let comparison = state.comparison(ofRun: number, in: self)
+        runs[number].writeOutcome(comparison, to: &json)
+        json.name("rows")
+        json.array(of: comparison?.rows ?? []) { json, row in
+            json.object { json in
+                json.field("name", row.name)
+                json.field("before", row.hasBefore ? row.before : nil)
+                json.field("after", row.hasAfter ? row.after : nil)
+            }
+        }
+    }
+}
+
+extension BacktestRun {
+    fileprivate func writeOutcome(_ comparison: BacktestComparison?, to json: inout JSONWriter) {
+        json.field("task_id", taskID)
+        json.field("outcome", outcomeCode.name)
+        json.name("first_difference")
+        guard let comparison, outcomeCode != .same else { return json.null() }
+        json.object { json in
+            json.field("checkpoint", comparison.checkpoint.isEmpty ? nil : comparison.checkpoint)
+            json.field("message", comparison.message)
+        }
+    }
+}
+
+extension ModelTotals {
+    fileprivate func write(to json: inout JSONWriter) {
+        json.field("cost_usd", decimal: costMicroUsd, digits: 6)
+        json.field("tokens", tokens)
+        json.field("model_seconds", decimal: milliseconds, digits: 3)
+    }
+}

@@ -1,0 +1,128 @@
+import APICore
+import APISupport
+import Access
+import ClusterState
+import JSON
+import Logging
+import Orchestration
+import Storage
+import SwiftProtobuf
+import Telemetry
+import Workers
+
+/// The calls of a worker that has the run of a backtest.
+extension WorkRoutes {
+    static let reportedCalls = 200
+    static let reportedNameBytes = 1...1_024
+
+    /// Nil unless the job is the run of a backtest.
+    func recordedStep(of job: JobView) async throws(Problem) -> RecordedStep? {
+        guard job.backtestPlace != nil else { return nil }
+        return try await Problem.reporting { try await records.record(forRun: job) }
+    }
+
+    /// The recorded job, with the prompt and the model under test. Nil unless the step is the run of a backtest.
+    func document(ofRun step: LeasedStep, within room: Int?) async throws(Problem) -> JobDocument? {
+        guard let record = try await recordedStep(of: step.job) else { return nil }
+        guard let backtest = cluster.state.backtest(step.job.record.backtest.backtest) else {
+            throw Problem(step.staleLease)
+        }
+        let job = step.job.on(record.task, attempt: record.row.claims)
+        var document = JobDocument(job, lease: step.token, in: record.state)
+        document.describe(backtest, record, in: cluster.state)
+        if record.task.spec.isTurn {
+            let turn = try await recording(of: record)
+            let start = JSONValue.read([UInt8](turn.start))
+            let number = UInt32(clamping: start?["turn"]?.integerValue ?? 0)
+            document.turn = (key: start?["key"]?.stringValue ?? "", number: number, isPublic: turn.isPublic)
+        }
+        try await document.load(in: record.state, tasks, values, within: room)
+        return document
+    }
+
+    /// Adds the members of a completion's `replay` that only a backtest has.
+    func readDifferences(of replay: JSONNode, into report: inout RunReport) throws(Problem) {
+        func elements(_ field: String) throws(Problem) -> [JSONNode] {
+            guard let list = replay[field] else { return [] }
+            guard case .array(let elements) = list.value, elements.count <= Self.reportedCalls else {
+                throw .invalid("replay.\(field)", "must be an array of at most \(Self.reportedCalls) elements")
+            }
+            return elements
+        }
+        func names(_ field: String) throws(Problem) -> [String] {
+            let given = try elements(field)
+            let names = given.compactMap(\.stringValue).filter { Self.reportedNameBytes.contains($0.utf8.count) }
+            guard names.count == given.count else { throw .invalid("replay.\(field)", "must have only names") }
+            return names
+        }
+        report.hidden = try names("hidden")
+        report.skipped = try names("skipped")
+        for (place, element) in try elements("calls").enumerated() {
+            let path = "replay.calls[\(place)]"
+            var fields = try element.fields(["name", "recorded", "before", "value", "error", "arguments"], at: path)
+            let name = fields.requiredText("name", Self.reportedNameBytes)
+            try fields.check(within: path)
+            let text =
+                element["error"]?.stringValue.map { "raised \($0)" }
+                ?? element["arguments"]?.stringValue.map { "would call with \($0)" }
+            report.calls.append(
+                RunReport.Call(
+                    name: name, recorded: element["recorded"]?.stringValue,
+                    before: element["before"].map { JSONValue($0) },
+                    after: text.map(JSONValue.string) ?? element["value"].map { JSONValue($0) }))
+        }
+    }
+
+    /// Compares the run with its record, and commits the outcome.
+    func completeRun(_ step: LeasedStep, with run: RunReport) async throws(Problem) {
+        guard let replay = cluster.state.replay(step.job.record.dueAt),
+            let backtest = cluster.state.backtest(replay.job.backtest.backtest)
+        else { throw Problem(step.staleLease) }
+        guard (run.outcome == .matches) == (run.result != nil) else {
+            throw .invalid("result", "must be given exactly if the outcome of a backtest's run is matches")
+        }
+        var command = ReplayReported()
+        command.holder = step.token.holder
+        command.outcomeCode = run.outcome
+        do throws(Problem) {
+            command.backtest = try await Problem.offLoop { try await report(on: run, step.job, replay, backtest) }
+        } catch {
+            guard error.code == .valueLost else { throw error }
+            command.message = error.detail ?? ""
+        }
+        _ = try await Problem.reporting { try await step.propose(.replayReported(command)) }
+        backtestRuns.with(command.backtest.outcomeCode.name ?? "failed").increment()
+    }
+
+    private func report(on run: RunReport, _ job: JobView, _ replay: ReplayRecord, _ backtest: BacktestRecord)
+        async throws -> BacktestReport
+    {
+        let record = try await records.record(forRun: job)
+        let comparison = try await RunComparison(run, with: record, replay: replay, of: backtest, values: values)
+        var report = comparison.report(redacting: journal.policy)
+        guard !backtest.spec.scorer.isEmpty, let after = comparison.after, report.outcomeCode != .failed else {
+            return report
+        }
+        let task = record.task.spec
+        let parameters = task.parameters.isEmpty ? nil : JSONValue.read(try await record.state.load(task.parameters))
+        let pair: JSONValue = [
+            "task_id": .string(job.task.key.id), "backtest_id": .string(backtest.name),
+            "outcome": .string(report.outcomeCode.name ?? ""), "title": .string(task.title),
+            "description": .string(task.description_p), "parameters": parameters ?? [:], "before": comparison.before,
+            "after": after,
+        ]
+        do throws(Problem) {
+            let scorer = try await children.prepare(scoring: pair, for: backtest.spec, team: task.team)
+            report.scoreTaskID = scorer.taskID
+            report.scoreTask = scorer.spec
+        } catch {
+            logger.warning(
+                "cannot start the scorer of a backtest",
+                metadata: [
+                    "backtest_id": "\(backtest.name)", "task_id": "\(job.task.key.id)",
+                    "reason": "\(error.detail ?? error.code.rawValue)",
+                ])
+        }
+        return report
+    }
+}

@@ -1,0 +1,215 @@
+"""The HTTP calls for records and backtests."""
+
+import pytest
+from harness import eventually
+from raw_worker import RawQueue, problem
+from support import provider_calls
+
+BACKTEST = {"features": ["backtest"], "conversations": True}
+MATCHES = {"outcome": "matches"}
+IN_ANSWER = {"X-Amas-Checkpoint": "answer"}
+
+
+@pytest.fixture
+def queue(queue):
+    queue.cluster.api("PATCH", f"/agents/{queue.name}", {"record_days": 1, "replay_model_calls": False})
+    return queue
+
+
+def recorded_task(queue, value="old"):
+    task_id = queue.submit(parameters={"order": 7, "text": "x" * 5000})
+    job = queue.job(None)
+    assert job["recorded"]
+    queue.chat(job, "question", **IN_ANSWER).require_success("chat")
+    queue.work("checkpoint", job, name="answer", value=value)
+    queue.work("complete", job, result={"reply": "old"})
+    return task_id
+
+
+def request(queue, headers=None, **fields):
+    body = {"agent": queue.name, "budget_usd": 10, **({} if "task_ids" in fields else {"since": "1d"}), **fields}
+    return queue.send("POST", "/backtests", body, headers)
+
+
+def start(queue, **fields):
+    """A claim that does not wait announces its worker only for a moment."""
+
+    def attempt():
+        assert queue.claim(None, **BACKTEST) == []
+        reply = request(queue, **fields)
+        return "no worker" not in reply.text and reply
+
+    return f"/backtests/{eventually(attempt, 'the worker').require_success('backtest').json['backtest_id']}"
+
+
+def test_a_run_reads_an_archived_record_and_changes_nothing(cluster, queue, archive):
+    large = "y" * (2 << 20)
+    task_id = recorded_task(queue, large)
+    archive(task_id)
+    before = queue.task(task_id), provider_calls(cluster)
+    assert queue.send("POST", f"/tasks/{task_id}/resume", {}).status == 409
+    path = start(queue)
+    assert queue.claim(None) == queue.claim("v1") == []
+    job = queue.job(None, **BACKTEST)
+    assert (job["task_id"], job["attempt"], job["parameters"]["order"]) == (task_id, 1, 7)
+    assert job["backtest"]["model_checkpoints"] == ["answer"]
+    assert [one["name"] for one in queue.work("checkpoints", job).json["checkpoints"]] == ["answer"]
+    assert queue.work("value", job, name="answer").json == large
+    writes = {
+        "checkpoint": {"name": "new", "value": 1},
+        "wait": {"name": "new", "seconds": 1},
+        "spawn": {"name": "new", "task": {"title": "t", "task_type": queue.name}},
+        "complete": {"result": 1},
+    }
+    for route, fields in writes.items():
+        assert problem(queue.post(route, job, **fields)) == (409, "dry_replay")
+    remote = {"model": "groq", "input": "pay", "tools": [{"type": "mcp", "server_label": "bank"}]}
+    assert cluster.send("POST", "/v1/responses", remote, job["lease"]).status == 409
+    queue.chat(job, "question", **IN_ANSWER).require_success("chat")
+    for _ in range(2):
+        queue.work("complete", job, replay=MATCHES, result={"reply": "old"})
+
+    backtest = cluster.api("GET", path)
+    (run,) = backtest["runs"]
+    assert (backtest["status"], backtest["spent_usd"], run["outcome"]) == ("completed", 0, "same")
+    assert run["before"] == run["after"] and run["before"]["cost_usd"] > 0
+    assert (queue.task(task_id), provider_calls(cluster)) == before
+    assert queue.listed("") == [task_id]
+
+
+def test_a_new_request_is_paid_by_the_backtest_and_compared(cluster, queue):
+    task_id = recorded_task(queue)
+    path = start(queue, prompt="second")
+    cost = queue.task(task_id)["execution_metadata"]
+    job = queue.job(None, **BACKTEST)
+    assert job["prompt"] == "second"
+    queue.chat(job, "another question").require_success("chat")
+    calls = [{"name": "answer", "recorded": "answer", "value": "new"}]
+    queue.work("complete", job, replay={**MATCHES, "calls": calls}, result={"reply": "new"})
+
+    backtest = cluster.api("GET", path)
+    (run,) = backtest["runs"]
+    assert (run["outcome"], run["first_difference"]["checkpoint"]) == ("different", "answer")
+    assert backtest["spent_usd"] == run["after"]["cost_usd"] > 0
+    assert cluster.api("GET", f"{path}/runs/0")["rows"] == [
+        {"name": "answer", "before": "old", "after": "new"},
+        {"name": "result", "before": '{"reply":"old"}', "after": '{"reply":"new"}'},
+    ]
+    assert queue.task(task_id)["execution_metadata"] == cost
+    eventually(lambda: backtest["backtest_id"] in str(cluster.api("GET", "/usage?group_by=tag")), "the ledger")
+
+    cluster.api("DELETE", f"/tasks/{task_id}")
+    assert cluster.api("GET", f"{path}/runs/0")["rows"] == []
+    assert request(queue, task_ids=[task_id]).status == 404
+    query = f"SELECT part FROM task_resumes WHERE task_id = '{task_id}'"
+    eventually(lambda: not cluster.psql("-c", query), "the deletion of the record")
+
+
+def test_outcomes_with_an_equal_result(cluster, queue):
+    recorded_task(queue)
+    cases = [
+        ({}, {"hidden": ["answer"]}, "same"),
+        ({"model": "openai"}, {"hidden": ["answer"]}, "hidden"),
+        ({"model": "openai"}, {}, "hidden"),
+        ({}, {"skipped": ["answer"]}, "different"),
+    ]
+    for change, report, outcome in cases:
+        path = start(queue, **change)
+        queue.work("complete", queue.job(None, **BACKTEST), replay=MATCHES | report, result={"reply": "old"})
+        assert cluster.api("GET", path)["runs"][0]["outcome"] == outcome
+
+
+def test_a_run_beyond_the_budget_fails_even_if_the_agent_goes_on(cluster, queue):
+    recorded_task(queue)
+    calls = provider_calls(cluster)
+    path = start(queue, budget_usd=0)
+    job = queue.job(None, **BACKTEST)
+    assert [queue.chat(job, text).status for text in ("question", "another")] == [200, 429]
+    queue.work("complete", job, replay=MATCHES, result={"reply": "old"})
+    (run,) = cluster.api("GET", path)["runs"]
+    assert run["outcome"] == "failed" and "budget" in run["first_difference"]["message"]
+    assert provider_calls(cluster) == calls
+
+
+def test_recording_does_not_replay_a_response_in_a_retry(cluster, queue):
+    cluster.simulate("groq", replies=[{"text": text} for text in ("One.", "Two.", "Three.")])
+    queue.submit()
+    responses = []
+    for ending in {"release": True}, {"result": None}:
+        job = queue.job(None)
+        responses.append(queue.chat(job, "question").text)
+        queue.work("complete", job, **ending)
+    start(queue)
+    assert responses[0] != responses[1] == queue.chat(queue.job(None, **BACKTEST), "question").text
+
+
+def test_production_goes_first_and_a_cancellation_ends_the_leases(cluster, queue):
+    for _ in range(5):
+        recorded_task(queue)
+    path = start(queue, headers={"Idempotency-Key": queue.name})
+    assert path.endswith(request(queue, {"Idempotency-Key": queue.name}).json["backtest_id"])
+    task_id = queue.submit()
+    assert queue.job(None, **BACKTEST)["task_id"] == task_id
+    runs = [queue.job(None, **BACKTEST) for _ in range(4)]
+    assert queue.claim(None, **BACKTEST) == []
+    assert cluster.api("POST", f"{path}/cancel")["status"] == "cancelled"
+    assert problem(queue.post("complete", runs[0], replay=MATCHES, result=1)) == (409, "stale_lease")
+    assert queue.claim(None, **BACKTEST) == []
+    cluster.api("DELETE", path)
+    assert queue.send("GET", path).status == 404
+
+
+def test_a_scorer_gets_both_results(cluster, queue):
+    scorer = RawQueue(cluster, None)
+    recorded_task(queue)
+    path = start(queue, scorer=scorer.name)
+    queue.work("complete", queue.job(None, **BACKTEST), replay=MATCHES, result="new")
+    job = scorer.job(None)
+    assert (job["parameters"]["before"], job["parameters"]["after"]) == ({"reply": "old"}, "new")
+    assert (job["budget_left_usd"], cluster.api("GET", path)["status"]) == (1.25, "running")
+    scorer.chat(job, "which is better?").require_success("chat")
+    scorer.work("complete", job, result={"score": 0.25})
+    eventually(lambda: cluster.api("GET", path)["status"] == "completed", "the score")
+    backtest = cluster.api("GET", path)
+    assert backtest["runs"][0]["score"] == 0.25 and 0 < backtest["spent_usd"] < 0.1
+
+
+def test_a_turn_reads_its_history_after_later_turns_have_replaced_it(cluster, client, queue, archive):
+    cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
+    expected = {}
+    history = []
+    for number in range(7):
+        task_id = client.conversation(queue.name, "chat").send(f"message {number}").id
+        change = {"state": number, "append": [number], "replace": number in (2, 4)}
+        expected[task_id] = number, history, change
+        queue.work("complete", queue.job(None, conversations=True), result="reply", conversation=change)
+        history = [number] if change["replace"] else [*history, number]
+    assert queue.journal(task_id, "checkpoint") == []
+    archive(task_id)
+    path = start(queue)
+    for _ in expected:
+        job = queue.job(None, **BACKTEST)
+        number, history, change = expected[job["task_id"]]
+        turn = queue.work("conversation", job).json
+        assert (turn["message"], turn["state"]) == (f"message {number}", number - 1 if number else None)
+        assert queue.work("history", job).json["items"] == history
+        queue.work("complete", job, replay=MATCHES, result="reply", conversation=change if number else {"state": "new"})
+    assert [run["outcome"] for run in cluster.api("GET", path)["runs"]] == ["same"] * 6 + ["different"]
+
+
+def test_a_bad_request_names_its_cause(cluster, queue):
+    assert "record_days" in request(queue).json["detail"]
+    recorded_task(queue)
+    cases = [
+        ({"version": "v9"}, 409, "no worker"),
+        ({"task_ids": [queue.submit()]}, 409, "not a completed task"),
+        ({"task_ids": []}, 422, "task_ids"),
+        ({"since": "last week"}, 422, "since"),
+        ({"limit": 1001}, 422, "limit"),
+        ({"budget_usd": -1}, 422, "budget_usd"),
+        ({"scorer": "nobody"}, 422, "scorer"),
+        ({"agent": "code_analysis"}, 404, "worker"),
+    ]
+    for fields, status, text in cases:
+        reply = request(queue, **fields)
+        assert reply.status == status and text in reply.text, fields
