@@ -143,6 +143,16 @@ def test_recording_does_not_replay_a_response_in_a_retry(cluster, queue):
     assert responses[0] != responses[1] == queue.chat(queue.job(None, **BACKTEST), "question").text
 
 
+def test_a_call_without_a_response_still_marks_its_checkpoint(cluster, queue):
+    task_id = queue.submit(budget_usd=0.000001)
+    job = queue.job(None)
+    assert queue.chat(job, "question", **IN_ANSWER).status == 429
+    assert cluster.api("GET", f"/tasks/{task_id}/export")["steps"][0]["model_responses"] == []
+    queue.work("complete", job, result="fallback")
+    start(queue)
+    assert queue.job(None, **BACKTEST)["backtest"]["model_checkpoints"] == ["answer"]
+
+
 def test_production_goes_first_and_a_cancellation_ends_the_leases(cluster, queue):
     for _ in range(5):
         recorded_task(queue)

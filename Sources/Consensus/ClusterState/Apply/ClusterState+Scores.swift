@@ -20,12 +20,11 @@ extension ClusterState {
         return .done(count: 1)
     }
 
-    /// Removes a named score with its example, and the overall score once the task has left the state too.
+    /// Removes a score once both its example and its task have left the state.
     mutating func forgetFeedback(on key: TaskKey) {
-        guard var record = tables.feedback[key] else { return }
+        guard tables.tasks[key] == nil, var record = tables.feedback[key] else { return }
         let named = record.named.filter { tables.examples.contains(NumberKey($0.example)) }
-        let keepsOverall =
-            record.hasOverallScore && (tables.tasks[key] != nil || tables.examples.contains(NumberKey(record.example)))
+        let keepsOverall = record.hasOverallScore && tables.examples.contains(NumberKey(record.example))
         if named.isEmpty, !keepsOverall {
             tables.feedback.remove(key, &entry.changes)
         } else if named.count < record.named.count {

@@ -5,6 +5,8 @@ import SwiftProtobuf
 package struct RecordedStep: Sendable {
     /// The start of the name of the hidden checkpoint with a `TurnRecording`. The attempt follows.
     package static let turnPrefix = "(model) turn "
+    /// The same for a row that marks a checkpoint which has begun a model call. That call may have no response.
+    package static let callerPrefix = "(model) caller "
 
     /// It has only this task.
     package let state: ClusterState
@@ -13,6 +15,8 @@ package struct RecordedStep: Sendable {
     package let row: StepRecord
     /// The model responses that have led to the result, in the order of storing.
     package let responses: [CheckpointView]
+    /// The innermost checkpoints whose functions have called a model. The empty name stands for other code.
+    let callers: Set<String>
     private let responsesByRequest: [Substring: [CheckpointView]]
 
     /// Nil unless the parts are a record of this step.
@@ -25,13 +29,17 @@ package struct RecordedStep: Sendable {
         self.task = task
         self.step = step
         self.row = row
-        responses = Self.effectiveResponses(among: state.checkpoints(of: key, step: step))
+        let rows = state.checkpoints(of: key, step: step).filter {
+            $0.record.isModelResponse && !$0.name.hasPrefix(Self.turnPrefix)
+        }
+        callers = Set(rows.map(\.callingCheckpoint))
+        responses = Self.effectiveResponses(among: rows)
         responsesByRequest = Dictionary(grouping: responses) { Self.requestDigest(in: $0.name) }
     }
 
     /// Without `replay_model_calls`, an attempt pays again for the calls of the checkpoints that it runs again.
     private static func effectiveResponses(among rows: [CheckpointView]) -> [CheckpointView] {
-        let all = rows.filter { $0.record.isModelResponse && !$0.name.hasPrefix(turnPrefix) }
+        let all = rows.filter { !$0.name.hasPrefix(callerPrefix) }
         let lastAttempts = Dictionary(all.map { ($0.callingCheckpoint, $0.record.attempt) }, uniquingKeysWith: max)
         let effective = all.filter { row in
             row.record.details.isOnlyRecorded
@@ -57,8 +65,7 @@ package struct RecordedStep: Sendable {
         return responsesByRequest[Self.requestDigest(in: identity.request), default: []].sorted { rank($0) < rank($1) }
     }
 
-    /// The innermost checkpoints whose functions have called a model.
-    package var modelCheckpoints: [String] { Set(responses.map(\.callingCheckpoint)).subtracting([""]).sorted() }
+    package var modelCheckpoints: [String] { callers.subtracting([""]).sorted() }
 
     package func checkpoint(named name: String) -> CheckpointRecord? {
         state.checkpoint(name, of: task.key, step: step)

@@ -150,7 +150,7 @@ package struct RunComparison: Sendable {
             let cause = "\"\(name)\" had called a model and is not read-only, so its record was used"
             return run.message.isEmpty ? cause : run.message
         }
-        guard hasNewInstructions, !replay.madePaidCalls, !record.responses.isEmpty else { return nil }
+        guard hasNewInstructions, !replay.madePaidCalls, !record.callers.isEmpty else { return nil }
         return "no model request has changed, so the agent does not use the new ctx.model or ctx.prompt"
     }
 

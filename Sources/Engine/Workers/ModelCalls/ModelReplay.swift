@@ -58,6 +58,7 @@ package struct ModelReplay: Sendable {
         call.isOnlyRecorded = !replays(view)
         if let stored = try await call.replay() { return .stored(stored) }
         if isDryReplay { throw .dryReplay }
+        if call.isRecorded { await call.markCaller() }
         if job.claims > 1, !call.isOnlyRecorded {
             call.superseded = cluster.state.skippedModelResponse(
                 withPrefix: identity.prefix, by: identity.caller, of: key, step: holder.step)

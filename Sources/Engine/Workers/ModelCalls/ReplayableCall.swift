@@ -104,6 +104,17 @@ package struct ReplayableCall: Sendable {
 
     // MARK: Storing
 
+    /// A backtest must run this checkpoint again even if the call fails, or if the agent leaves its stream early.
+    func markCaller() async {
+        var command = CheckpointSaved()
+        command.holder = holder
+        command.name = RecordedStep.callerPrefix + identity.prefix
+        command.value = Payload(bytes: Array("null".utf8))
+        command.details.modelCaller.checkpoint = identity.caller.checkpoint
+        guard cluster.state.checkpoint(command.name, of: key, step: holder.step) == nil else { return }
+        _ = try? await commit(.checkpointSaved(command))
+    }
+
     /// Finishes even if the client has gone. After an error, the client must not get the end of the response.
     package func store(_ body: [UInt8], isStream: Bool, provider: ProviderID, model: String) async throws(WorkerError) {
         guard backtestRun == nil else { return }

@@ -81,7 +81,15 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
             throw Problem(write: error)
         }
         if case .rejected(let rejection) = outcome { throw refusal(rejection) }
-        return answer(cluster.state.scores(on: key).first { $0.name == command.feedback.name }, on: key)
+        let score = cluster.state.scores(on: key).first { $0.name == command.feedback.name }
+        if let score, !score.name.isEmpty {
+            do throws(StorageError) {
+                try await history?.learning.store(score, on: key, in: cluster.state)
+            } catch {
+                throw Problem(error)
+            }
+        }
+        return answer(score, on: key)
     }
 
     private func checkNamedScore(_ name: String, on task: StoredTask, in state: ClusterState) async throws(Problem) {

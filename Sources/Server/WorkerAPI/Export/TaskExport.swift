@@ -49,7 +49,8 @@ struct TaskExport: Sendable {
             JSONWriter.document { json in json.object { view.write(content: content, to: &$0) } }
         }
         try await write("messages", messages, to: output, as: Self.message)
-        try await write("model_responses", rows.filter(\.record.isModelResponse), to: output, as: Self.modelResponse)
+        let responses = rows.filter { $0.record.isModelResponse && !$0.name.hasPrefix(RecordedStep.callerPrefix) }
+        try await write("model_responses", responses, to: output, as: Self.modelResponse)
         try await output(Array("}".utf8))
     }
 

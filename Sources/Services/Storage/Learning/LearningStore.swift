@@ -69,6 +69,17 @@ public struct LearningStore: Sendable {
         return batch.count == pending.count && checkpoint.revision <= confirmed.rawValue
     }
 
+    /// Writes a committed score at once, so that it does not depend on its example staying in the state.
+    public func store(_ score: FeedbackRecord, on key: TaskKey, in state: ClusterState) async throws(StorageError) {
+        guard let cluster = ClusterIdentity(state) else { return }
+        let statements = DeletionSQL.guarding([Self.upsert(score, on: key, cluster)], about: [key], in: state)
+        do throws(PostgresError) {
+            _ = try await pool.pipeline(statements, operation: "learning_write", timeout: Self.timeout)
+        } catch {
+            throw StorageError(error)
+        }
+    }
+
     private static func upsert(_ feedback: FeedbackRecord, on key: TaskKey, _ cluster: ClusterIdentity)
         -> PostgresStatement
     {
