@@ -125,7 +125,7 @@ def _report_backtest(attempt: Attempt, value: object) -> None:
     subject = "the outcome of the backtest"
     try:
         if ending is None:
-            _succeed(attempt, value, replay=_replay(attempt, "matches", "The agent has returned.") | findings)
+            _succeed(attempt, value, replay=_replay(attempt, "matches", "") | findings)
         else:
             _complete(attempt, {"replay": _unfinished_replay(attempt, ending) | findings}, subject)
     except NonRetryableError as rejection:

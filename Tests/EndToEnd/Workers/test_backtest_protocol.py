@@ -131,6 +131,34 @@ def test_a_run_beyond_the_budget_fails_even_if_the_agent_goes_on(cluster, queue)
     assert provider_calls(cluster) == calls
 
 
+def test_a_run_with_a_failed_model_call_fails_even_if_the_agent_goes_on(cluster, queue):
+    recorded_task(queue)
+    path = start(queue, model="mistyped")
+    job = queue.job(None, **BACKTEST)
+    body = {"model": job["model"], "messages": [{"role": "user", "content": "question"}]}
+    assert cluster.send("POST", "/v1/chat/completions", body, job["lease"]).status == 404
+    queue.work("complete", job, replay=MATCHES, result={"reply": "old"})
+    assert cluster.api("GET", path)["runs"][0]["outcome"] == "failed"
+
+
+def test_the_budget_does_not_select_a_cheaper_provider(cluster, queue):
+    recorded_task(queue)
+    start(queue, budget_usd=0.002)
+    job = queue.job(None, **BACKTEST)
+    body = {"max_tokens": 1000, "messages": [{"role": "user", "content": "new"}]}
+    for model, status in ("groq", 200), ("auto", 429):
+        assert cluster.send("POST", "/v1/chat/completions", body | {"model": model}, job["lease"]).status == status
+
+
+def test_a_long_value_is_cut_around_its_difference(cluster, queue):
+    recorded_task(queue, "x" * 50_000 + "old")
+    path = start(queue)
+    calls = [{"name": "answer", "recorded": "answer", "value": "x" * 50_000 + "new"}]
+    queue.work("complete", queue.job(None, **BACKTEST), replay={**MATCHES, "calls": calls}, result=1)
+    row = cluster.api("GET", f"{path}/runs/0")["rows"][0]
+    assert (row["before"][0], row["before"][-4:], row["after"][-4:]) == ("…", "xold", "xnew")
+
+
 def test_recording_does_not_replay_a_response_in_a_retry(cluster, queue):
     cluster.simulate("groq", replies=[{"text": text} for text in ("One.", "Two.", "Three.")])
     queue.submit()

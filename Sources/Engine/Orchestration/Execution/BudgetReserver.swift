@@ -44,12 +44,13 @@ package struct BudgetReserver: Sendable {
         id: UInt64, limit: UInt64
     ) {
         let estimates = costs.map { max(1, UInt64(clamping: $0.expected.amount)) }
-        var command = newReservation(for: timeout)
+        var command = newReservation(for: renewalPeriod(timeout))
         let deadline = ContinuousClock.now + timeout
         var nextPoll = ContinuousClock.now
         while ContinuousClock.now < deadline, !Task.isCancelled {
             guard let (budget, revision) = remaining() else { throw .ended }
-            command.microUsd = estimates.filter { $0 <= budget.left }.max() ?? estimates.min() ?? 1
+            // A backtest's budget must not steer a call to a cheaper model than production would use.
+            command.microUsd = estimates.filter { $0 <= budget.left || backtest != nil }.max() ?? estimates.min() ?? 1
             let covered = costs.filter { $0.expected.amount <= command.microUsd }
             command.worstCaseMicroUsd = UInt64(clamping: covered.map(\.worstCase.amount).max() ?? 0)
             if command.amount(within: budget) <= budget.unreserved || ContinuousClock.now >= nextPoll {
@@ -88,6 +89,7 @@ package struct BudgetReserver: Sendable {
 
     /// Extends a reservation until the calling task is cancelled, because a stream can outlast its request's timeout.
     func keep(_ id: UInt64, for timeout: Duration) async {
+        let timeout = renewalPeriod(timeout)
         // The command has no amount, so it reserves nothing if it arrives after the booking.
         var command = newReservation(for: timeout)
         command.id = id
@@ -106,6 +108,11 @@ package struct BudgetReserver: Sendable {
         command.usage.costMicroUsd = cost
         if let backtest { command.backtest = backtest }
         await cluster.bookCost(command, tenant: key.tenant)
+    }
+
+    /// A dead node's reservation holds up all runs of a backtest, so it is short and renewed often.
+    private func renewalPeriod(_ timeout: Duration) -> Duration {
+        backtest == nil ? timeout : min(timeout, Self.bookingTime)
     }
 
     private func newReservation(for timeout: Duration) -> BudgetReserved {

@@ -7,6 +7,8 @@ package struct RecordedStep: Sendable {
     package static let turnPrefix = "(model) turn "
     /// The same for a row that marks a checkpoint which has begun a model call. That call may have no response.
     package static let callerPrefix = "(model) caller "
+    /// No response has this sequence. A run takes it when one of its model calls fails.
+    static let failedCall = UInt64.max
 
     /// It has only this task.
     package let state: ClusterState

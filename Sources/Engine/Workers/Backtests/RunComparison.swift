@@ -132,7 +132,14 @@ package struct RunComparison: Sendable {
 
     private func verdict() -> (outcome: BacktestOutcomeCode, message: String) {
         // An agent that has caught the refusal has not done what it would do in production.
-        if replay.job.lease.isOverBudget { return (.failed, "the backtest's budget_usd does not cover a model call") }
+        if replay.job.lease.isOverBudget {
+            return (
+                .failed, "the rest of budget_usd does not cover a model call's estimate; raise it, or set max_tokens"
+            )
+        }
+        if run.outcome != .failed, replay.taken.contains(where: { $0.sequence == RecordedStep.failedCall }) {
+            return (.failed, "a model call has failed, and the agent went on; check the model's name and the providers")
+        }
         guard run.outcome == .matches else { return (run.outcome == .diverged ? .diverged : .failed, run.message) }
         if let name = run.skipped.first { return (.different, "the run has not called \"\(name)\"") }
         if before != after { return (.different, "the result differs") }
@@ -160,7 +167,7 @@ package struct RunComparison: Sendable {
     private func comparison(saying message: String, _ policy: JournalPolicy) -> BacktestComparison {
         let limit = BacktestLimits.comparisonBytes(amongRuns: backtest.runs.count)
         func text(_ value: JSONValue) -> String {
-            if let plain = value.stringValue { return policy.redacted(plain, cutTo: Self.longestText + 1) }
+            if let plain = value.stringValue { return policy.redact(plain) }
             return String(decoding: policy.redacted(json: value.written()), as: UTF8.self)
         }
         var comparison = BacktestComparison()
@@ -187,7 +194,15 @@ package struct RunComparison: Sendable {
 }
 
 extension ComparisonRow {
+    /// Keeps the place where the two texts begin to differ.
     fileprivate mutating func shorten(to bytes: Int) {
+        guard max(before.utf8.count, after.utf8.count) > bytes else { return }
+        let shared = before == after ? 0 : zip(before, after).lazy.prefix { $0.0 == $0.1 }.count { _ in true }
+        let dropped = shared - bytes / 8
+        if dropped > 1 {
+            before = "…" + before.dropFirst(dropped)
+            after = "…" + after.dropFirst(dropped)
+        }
         if before.utf8.count > bytes { before = before.cut(toBytes: bytes) + "…" }
         if after.utf8.count > bytes { after = after.cut(toBytes: bytes) + "…" }
     }

@@ -62,6 +62,16 @@ package struct ReplayableCall: Sendable {
         return try await response(in: row, of: record.state)
     }
 
+    /// Fails the run of a backtest, even if its agent catches the error.
+    package func noteFailure() async {
+        guard backtestRun != nil, !Task.isCancelled else { return }
+        var command = ModelResponseTaken()
+        command.holder = holder
+        command.caller = identity.caller
+        command.candidates = [RecordedStep.failedCall]
+        _ = try? await commit(.modelResponseTaken(command))
+    }
+
     private func response(in row: CheckpointRecord, of state: ClusterState) async throws(WorkerError) -> Response {
         let bytes = try await state.content(of: row, in: key, reading: values)
         guard let stored = try? StoredModelResponse(serializedBytes: bytes), let body = try? stored.body.decoded()

@@ -42,7 +42,13 @@ extension GatewayRoutes {
         }
         switch found {
         case .stored(let response): return Answer(replaying: response)
-        case .missing(let replayable): return try await respond(replayable)
+        case .missing(let replayable):
+            do throws(Problem) {
+                return try await respond(replayable)
+            } catch {
+                await replayable.noteFailure()
+                throw error
+            }
         }
     }
 

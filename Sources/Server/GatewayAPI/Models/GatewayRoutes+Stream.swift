@@ -74,6 +74,7 @@ extension GatewayRoutes {
                 metadata: ["provider": "\(stream.provider)", "request_id": "\(identity.id)", "reason": "\(reason)"])
             if let meter { Task { [response] in await meter.book(stream, response: response, interruption: reason) } }
             guard let problem else { throw error }
+            await replayable?.noteFailure()
             return try await write(encoder.fail(problem))
         }
         await meter?.book(stream, response: response, interruption: nil)

@@ -69,10 +69,11 @@ extension BacktestRun {
         json.field("task_id", taskID)
         json.field("outcome", outcomeCode.name)
         json.name("first_difference")
-        guard let comparison, outcomeCode != .same else { return json.null() }
+        guard outcomeCode != .undecided, outcomeCode != .same else { return json.null() }
+        let missing = "no details: the task was deleted, the run found no worker, or 30 days have passed"
         json.object { json in
-            json.field("checkpoint", comparison.checkpoint.isEmpty ? nil : comparison.checkpoint)
-            json.field("message", comparison.message)
+            json.field("checkpoint", comparison?.checkpoint.isEmpty == false ? comparison?.checkpoint : nil)
+            json.field("message", comparison?.message ?? missing)
         }
     }
 }

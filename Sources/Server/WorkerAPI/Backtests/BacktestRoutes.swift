@@ -107,7 +107,9 @@ package struct BacktestRoutes: RouteGroup, RequestHandler {
             throw .invalid("limit", "these tasks have more than \(BacktestLimits.runs) steps of the agent")
         }
         spec.owners = Set(tasks.map(\.ownership)).map { BacktestOwner($0) }
-        if !spec.scorer.isEmpty { _ = try await work.children.prepare(scoring: [:], for: spec, team: spec.team) }
+        for team in Set(spec.owners.map(\.team)) where !spec.scorer.isEmpty {
+            _ = try await work.children.prepare(scoring: [:], for: spec, team: team)
+        }
         guard await work.workers.presence.findsWorker(for: spec, tenant: call.tenant) else {
             let version = spec.version.isEmpty ? "" : " with version \(spec.version)"
             throw Problem(

@@ -115,6 +115,7 @@ extension WorkRoutes {
             let scorer = try await children.prepare(scoring: pair, for: backtest.spec, team: task.team)
             report.scoreTaskID = scorer.taskID
             report.scoreTask = scorer.spec
+            report.scoreTask.tags = [backtest.name, job.task.key.id]
         } catch {
             logger.warning(
                 "cannot start the scorer of a backtest",

@@ -127,6 +127,11 @@ export class Client {
     return this.#connection.read(`${taskPath(taskId)}/export`);
   }
 
+  /** Gives a finished task a score from 0 to 1. A task can have several, under different names. */
+  async score(taskId: string, score: number, options: { name?: string; comment?: string } = {}): Promise<void> {
+    await this.#connection.call("POST", `${taskPath(taskId)}/feedback`, once({ score, ...options }));
+  }
+
   /** Replays an agent's recorded tasks with a change, and returns the ended backtest with its runs. */
   async backtest(agent: string, { signal, ...options }: BacktestOptions): Promise<Json> {
     let backtest = await this.#connection.call("POST", "/backtests", once({ agent, ...options }));

@@ -142,6 +142,12 @@ test("a changed answer decides the outcome by what follows it", async () => {
   );
 });
 
+test("a task takes a named score", async () => {
+  const { id } = await client.run("child");
+  await client.score(id, 1, { name: "tone" });
+  await assert.rejects(client.score(id, 2), /score/);
+});
+
 test("a turn's tool gets its record under a new ID, but not with other input", async () => {
   const conversation = client.conversation("chat", "one");
   const turns = [await conversation.send("first"), await conversation.send("second")];
