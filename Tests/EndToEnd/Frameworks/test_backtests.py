@@ -56,6 +56,10 @@ def test_the_digest_covers_all_data(style):
     assert digest(first) == digest(first) != digest(second)
 
 
+def test_another_function_does_not_get_the_record():
+    assert Inputs(min, (5,), {}, ()).digest() != Inputs(max, (5,), {}, ()).digest()
+
+
 def test_invalid_options_are_refused():
     for days in -1, 366, True, "7":
         with pytest.raises(ValueError, match="record_days .* from 0 to 365"):

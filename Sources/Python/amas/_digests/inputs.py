@@ -42,8 +42,7 @@ class Inputs:
 
     def digest(self, ignored: int = 0) -> str:
         captured = [token for index, token in enumerate(self._captured) if not ignored >> index & 1]
-        body, _ = function_digests(self.function)
-        return f"{_hash([body, *self._passed, *captured])}.{ignored:x}"
+        return f"{_hash([*function_digests(self.function), *self._passed, *captured])}.{ignored:x}"
 
     def digest_after_call(self) -> str:
         """Leaves out the captured variables that the function has changed, such as a counter. A backtest skips it."""
