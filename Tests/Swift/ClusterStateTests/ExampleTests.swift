@@ -69,8 +69,10 @@ struct ExampleTests {
             command.feedback.name = name
             try cluster.request(.feedbackGiven(command))
         }
-        try cluster.restart()
-        #expect(cluster.state.namedScores(on: key("t")).map(\.name) == ["b", "c"])
+        // A restarted cluster has the default limits.
+        var restarted = cluster
+        try restarted.restart()
+        #expect(restarted.state.namedScores(on: key("t")).map(\.name) == ["b", "c"])
         #expect(cluster.state.examples(after: 0).map(\.record.agent) == ["", ""])
         #expect(cluster.state.feedback(on: key("t")) == nil)
         try cluster.request(feedback(on: "t", 5))
