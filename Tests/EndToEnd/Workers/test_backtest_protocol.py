@@ -143,7 +143,7 @@ def test_a_run_with_a_failed_model_call_fails_even_if_the_agent_goes_on(cluster,
 
 def test_the_budget_does_not_select_a_cheaper_provider(cluster, queue):
     recorded_task(queue)
-    start(queue, budget_usd=0.002)
+    start(queue, budget_usd=0.001)
     job = queue.job(None, **BACKTEST)
     body = {"max_tokens": 1000, "messages": [{"role": "user", "content": "new"}]}
     for model, status in ("groq", 200), ("auto", 429):
