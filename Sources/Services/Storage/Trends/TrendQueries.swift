@@ -59,13 +59,25 @@ public struct TrendQueries: Sendable {
             Self.part(.day, from: ago(2 * Self.regressionSeconds).roundedDown(to: .day), to: hours),
             Self.part(.hour, from: hours, to: minutes), Self.part(.minute, from: minutes, to: query.to),
         ]
-        let all = try await cells(of: agents, in: parts, query, hasDetails: false, cluster)
-        return Dictionary(grouping: all, by: \.agent).sorted { $0.key < $1.key }.flatMap { agent, cells in
-            let rollout = AgentRollout(of: agent, tenant: query.tenant, in: state)
-            return RegressionDetector(
-                agent: agent, cells: cells, rollout: rollout, earliest: ago(Self.regressionSeconds)
-            ).regressions
+        let earliest = ago(Self.regressionSeconds)
+        @Sendable func search(half: Int) async -> Result<[Regression], StorageError> {
+            let share = stride(from: half, to: agents.count, by: 2).map { agents[$0] }
+            do throws(StorageError) {
+                let all = try await cells(of: share, in: parts, query, hasDetails: false, cluster)
+                let found = Dictionary(grouping: all, by: \.agent).flatMap { agent, cells in
+                    let rollout = AgentRollout(of: agent, tenant: query.tenant, in: state)
+                    let detector = RegressionDetector(agent: agent, cells: cells, rollout: rollout, earliest: earliest)
+                    return detector.regressions
+                }
+                return .success(found)
+            } catch {
+                return .failure(error)
+            }
         }
+        // Agents are independent, so each half is read and searched on its own connection and thread.
+        let other = Task.detached { await search(half: 1) }
+        let found = try await search(half: 0).get() + other.value.get()
+        return found.sorted { $0.agent < $1.agent }
     }
 
     private static func part(_ unit: FiguresQuery.Bucket, from: WallTime, to: WallTime) -> RollupRange.Part {
@@ -76,7 +88,7 @@ public struct TrendQueries: Sendable {
         of agents: [String], in parts: [RollupRange.Part], _ query: FiguresQuery, hasDetails: Bool,
         _ cluster: ClusterIdentity
     ) async throws(StorageError) -> [TrendCell] {
-        guard !parts.isEmpty else { return [] }
+        guard !parts.isEmpty, !agents.isEmpty else { return [] }
         var sql = BoundSQL()
         let sources = parts.map { Self.source(of: agents, in: $0, query, &sql) }.joined(separator: " UNION ALL ")
         let statement = PostgresStatement(
