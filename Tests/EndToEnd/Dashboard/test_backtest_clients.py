@@ -63,13 +63,14 @@ def test_the_exit_code_gates_a_deployment(cluster, recorded):
     )
     assert "3 of 3 runs: 3 same" in text
 
-    changed = json.loads(backtest(cluster, "greeter", "--prompt", "Hi", "--scorer", "same_text", "-o", "json"))
+    # By default the hidden run fails the gate.
+    changed = json.loads(backtest(cluster, "greeter", "--prompt", "Hi", "--scorer", "same_text", "-o", "json", code=1))
     name = changed["backtest_id"]
     assert changed["budget_usd"] == 1
     text = backtest(cluster, "watch", name, *strict, code=1)
     assert "1 different, 1 diverged, 1 hidden" in text and "returned a result (2 of 3)" in text
-    backtest(cluster, "watch", name, "--min-score", "0.5")
-    backtest(cluster, "watch", name, "--min-score", "0.51", code=1)
+    backtest(cluster, "watch", name, "--fail-on", "failed", "--min-score", "0.5")
+    backtest(cluster, "watch", name, "--fail-on", "failed", "--min-score", "0.51", code=1)
     [number] = [str(run["number"]) for run in changed["runs"] if run["outcome"] == "different"]
     assert "- Hello, Ann\n+ Hi, Ann" in backtest(cluster, "show", name, "--run", number)
     assert name in backtest(cluster, "list", "--agent", "greeter")

@@ -129,7 +129,7 @@ export class Client {
 
   /** Gives a finished task a score from 0 to 1. A task can have several, under different names. */
   async score(taskId: string, score: number, options: { name?: string; comment?: string } = {}): Promise<void> {
-    await this.#connection.call("POST", `${taskPath(taskId)}/feedback`, once({ score, ...options }));
+    await this.#connection.call("POST", `${taskPath(taskId)}/feedback`, { body: bodyOf({ score, ...options }) });
   }
 
   /** Replays an agent's recorded tasks with a change, and returns the ended backtest with its runs. */
