@@ -2,6 +2,7 @@
 
 import ast
 import functools
+import gc
 import linecache
 import sys
 import threading
@@ -30,7 +31,7 @@ def caught_error() -> BaseException | None:
 def _try_statements(path: str) -> list[tuple[range, range]] | None:
     """The lines of the body and of the `except` clauses of each `try` statement."""
     try:
-        module = ast.parse("".join(linecache.getlines(path)))
+        module = _parse("".join(linecache.getlines(path)))
     except (SyntaxError, ValueError):
         return None
     if not module.body:
@@ -45,3 +46,14 @@ def _try_statements(path: str) -> list[tuple[range, range]] | None:
 
 def _end(handler: ast.ExceptHandler) -> int:
     return (handler.end_lineno or handler.lineno) + 1
+
+
+def _parse(source: str) -> ast.Module:
+    """Python 3.11 raises SystemError if a finalizer parses code meanwhile, as one that logs a traceback does."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        return ast.parse(source)
+    finally:
+        if was_enabled:
+            gc.enable()
