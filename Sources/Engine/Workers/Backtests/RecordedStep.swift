@@ -82,7 +82,7 @@ package struct RecordedStep: Sendable {
 }
 
 extension CheckpointView {
-    /// Of a model response: the checkpoint whose function has made the call; empty for none.
+    /// The checkpoint whose function called the model for this response; empty for none.
     package var callingCheckpoint: String { record.details.modelCaller.checkpoint }
 }
 
