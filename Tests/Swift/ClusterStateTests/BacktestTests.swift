@@ -4,11 +4,12 @@ import Testing
 
 @Suite("Backtests")
 struct BacktestTests {
-    private func request(runs: Int = 6, by user: String = "ada") -> Command.OneOf_Body {
+    private func request(runs: Int = 6, by user: String = "ada", scorer: String = "") -> Command.OneOf_Body {
         var command = BacktestRequested()
         command.spec.grant.user = user
         command.spec.agent = "code_analysis"
         command.spec.queue = "q"
+        command.spec.scorer = scorer
         command.spec.budgetMicroUsd = 100
         command.runs = (0..<runs).map { number in .with { $0.taskID = "t\(number)" } }
         return .backtestRequested(command)
@@ -20,6 +21,61 @@ struct BacktestTests {
             claim.supportsBacktests = true
         }
         return try #require(holder)
+    }
+
+    /// Ends the run of the task "t0", and starts the task "scorer" for it.
+    private func score(_ holder: StepHolder, in cluster: inout Cluster) throws {
+        var command = ReplayReported()
+        command.holder = holder
+        command.outcomeCode = .matches
+        command.backtest.outcomeCode = .same
+        command.backtest.scoreTaskID = "scorer"
+        command.backtest.scoreTask = .simple
+        #expect(try cluster.request(.replayReported(command)).rejection == nil)
+    }
+
+    enum Removal: CaseIterable { case deletion, retention, erasure, backtestDeletion, age }
+
+    @Test("a scorer is erased once its comparison is gone, also after a restart", arguments: Removal.allCases)
+    func orphanedScorer(removal: Removal) throws {
+        var cluster = try Cluster.withVersions()
+        try cluster.request(request(runs: 1, scorer: "judge"))
+        let id = cluster.state.backtests[0].id
+        try score(try lease(&cluster), in: &cluster)
+        let scorer = try #require(TaskKey(tenant: "default", id: "scorer"))
+        #expect(cluster.state.task(scorer) != nil)
+        #expect(cluster.state.orphanedScorers(tenant: "default").isEmpty)
+        switch removal {
+        case .deletion: try cluster.request(.taskDeleted(.with { $0.taskID = "t0" }))
+        case .retention: try cluster.request(.tasksExpired(.with { $0.taskIds = ["t0"] }))
+        case .erasure: try cluster.request(.tasksErased(.with { $0.taskIds = ["t0"] }))
+        case .backtestDeletion:
+            var ending = BacktestEnded()
+            ending.backtest = id
+            ending.deletes = true
+            try cluster.request(.backtestEnded(ending))
+        case .age:
+            cluster.pass(milliseconds: 31 * 86_400_000)
+            try cluster.fireAllTimers()
+        }
+        try cluster.restart()
+        var erasure = TasksErased()
+        erasure.taskIds = cluster.state.orphanedScorers(tenant: "default")
+        erasure.requestedBy = "backtests"
+        try cluster.request(.tasksErased(erasure))
+        #expect(cluster.state.isDeleted(scorer) && cluster.state.task(scorer) == nil)
+        #expect(cluster.state.orphanedScorers(tenant: "default").isEmpty)
+    }
+
+    @Test("no scorer starts for a task that was deleted during its run")
+    func deletedBeforeScoring() throws {
+        var cluster = try Cluster.withVersions()
+        try cluster.request(request(runs: 1, scorer: "judge"))
+        let holder = try lease(&cluster)
+        try cluster.request(.taskDeleted(.with { $0.taskID = "t0" }))
+        try score(holder, in: &cluster)
+        let backtest = cluster.state.backtests[0]
+        #expect(!backtest.isRunning && backtest.runs[0].scoreTaskID.isEmpty)
     }
 
     @Test("parallel runs share the budget, also after a restart")

@@ -120,7 +120,7 @@ extension ClusterState {
     /// A new generation may have lost the record of what was sent, so nothing is sent until an operator resumes.
     mutating func pauseAutomation() {
         guard machineVersion >= Self.documentsSince else { return }
-        let passive = [DocumentName.writeReport, DocumentName.comparison]
+        let passive = [DocumentName.writeReport, DocumentName.comparison, DocumentName.orphanedScorer]
         let document = tables.documents.rows.first { !passive.contains($0.key.documentName?.collection ?? "") }
         var tenant = document?.key.tenantAndName?.tenant
         for (key, row) in tables.tasks.rows where tenant == nil && !row.record.status.isTerminal {
@@ -149,6 +149,7 @@ extension ClusterState {
     mutating func removeDocument(_ key: BytesKey) {
         guard let row = tables.documents.remove(key, &entry.changes) else { return }
         indexes.documentChanged(key, from: row.record, to: nil)
+        if key.documentName?.collection == DocumentName.comparison { orphanScorer(of: row.record, at: key) }
     }
 }
 

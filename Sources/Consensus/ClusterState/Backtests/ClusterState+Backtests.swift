@@ -105,14 +105,16 @@ extension ClusterState {
         run.outcomeCode = report.outcomeCode
         run.before = report.before
         run.after.add(report.reused)
-        if startScorer(report, within: backtest.nextScoreBudget) {
+        // The task may have been deleted since the node has read its record.
+        let mayCopy = TaskKey(tenant: backtest.tenant, id: run.taskID).map(isDeleted) == false
+        if mayCopy, startScorer(report, within: backtest.nextScoreBudget) {
             run.scoreMicroUsd = backtest.nextScoreBudget
             run.scoreTaskID = report.scoreTaskID
         } else {
             backtest.openRuns.removeAll { $0 == place.run }
         }
         backtest.runs[Int(place.run)] = run
-        store(report.comparison, ofRun: Int(place.run), in: backtest)
+        if mayCopy { store(report.comparison, ofRun: Int(place.run), in: backtest) }
         advance(&backtest)
     }
 
@@ -132,11 +134,10 @@ extension ClusterState {
     }
 
     private mutating func store(_ comparison: BacktestComparison, ofRun number: Int, in backtest: BacktestRecord) {
-        let id = backtest.runs[number].taskID
-        guard let task = TaskKey(tenant: backtest.tenant, id: id), !isDeleted(task) else { return }
+        let run = backtest.runs[number]
         var document = DocumentRecord()
         document.body = Data(CanonicalEncoder.bytes(of: comparison))
-        document.tags = [id]
+        document.tags = run.scoreTaskID.isEmpty ? [run.taskID] : [run.taskID, run.scoreTaskID]
         document.expiresAt = position.now.adding(milliseconds: BacktestLimits.comparisonMilliseconds).microseconds
         putDocument(document, at: comparisonKey(ofRun: number, in: backtest))
     }
@@ -151,6 +152,14 @@ extension ClusterState {
         submission.spec.budgetMicroUsd = budget
         if case .task = apply(submission) { return true }
         return false
+    }
+
+    /// A scorer has a copy of the scored task's data, so it must not outlive the comparison, which goes with that task.
+    mutating func orphanScorer(of comparison: DocumentRecord, at key: BytesKey) {
+        guard let tenant = key.tenantAndName?.tenant, let id = comparison.tags.dropFirst().first,
+            let scorer = TaskKey(tenant: tenant, id: id), deletion(scorer)?.isErasure != true
+        else { return }
+        putDocument(DocumentRecord(), at: documentKey(tenant, DocumentName.orphanedScorer, id))
     }
 
     mutating func apply(_ command: BacktestScored) -> Outcome {

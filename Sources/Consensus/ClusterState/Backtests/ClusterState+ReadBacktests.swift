@@ -17,6 +17,11 @@ extension ClusterState {
         }
     }
 
+    /// The IDs of the next scorers for one `TasksErased`. Its deletion removes a scorer from this list.
+    public func orphanedScorers(tenant: String) -> [String] {
+        documents(tenant, DocumentName.orphanedScorer).prefix(ConversationLimits.erasedTasksPerCommand).map(\.id)
+    }
+
     func comparisonKey(ofRun number: Int, in backtest: BacktestRecord) -> BytesKey {
         documentKey(backtest.tenant, DocumentName.comparison, "\(backtest.name)/\(number)")
     }

@@ -14,8 +14,10 @@ public enum DocumentName {
     static let deliveryUserTag: Int = 3
     /// The collection of receipts. The first tag of one, if it has any, stands for its integration or its user.
     static let receipt: String = "receipt"
-    /// The collection of the comparisons of backtests. The only tag of one is the ID of its task.
+    /// The collection of the comparisons of backtests. The tags of one are the IDs of its task and of its scorer, if any.
     static let comparison = "comparison"
+    /// The collection of the scorers whose comparisons are gone, by task ID. The leader erases them.
+    static let orphanedScorer = "orphaned_scorer"
     /// The source of task events.
     public static let tasks: String = "tasks"
     /// The collection and the queue of tasks with `run_at`, by task ID.

@@ -81,7 +81,7 @@ struct DocumentIndex: Sendable {
             switch name.collection {
             case DocumentName.delivery: record.tags.dropFirst(DocumentName.deliveryTaskTag).first
             case DocumentName.event: StoredDocument(id: name.id, record: record).taskEvent?.taskID
-            case DocumentName.start: name.id
+            case DocumentName.start, DocumentName.orphanedScorer: name.id
             case DocumentName.comparison: record.tags.first
             default: nil
             }
