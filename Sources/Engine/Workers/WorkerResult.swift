@@ -18,6 +18,8 @@ package struct WorkerResult: Sendable {
     /// The start of the value, if that is a string.
     private let text: String?
     private let quality: Double
+    /// Nil unless redaction has changed the value or the output.
+    package var unredacted: UnredactedResult?
 
     package init(data: [UInt8], summary: String?, output: String?, text: String?, quality: Double) {
         self.data = data

@@ -111,7 +111,9 @@ extension Schemas {
             "outcome": word(WorkRoutes.replayOutcomes.keys.sorted()), "message": text(0...WorkRoutes.outputBytes),
             "calls": boundedList(of: reportedCall, 0...WorkRoutes.reportedCalls),
             "hidden": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
+            "untested": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "skipped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
+            "swapped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...2),
         ],
         required: ["outcome"], isClosed: true)
 

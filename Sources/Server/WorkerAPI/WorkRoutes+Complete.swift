@@ -38,9 +38,9 @@ extension WorkRoutes {
                 try await completeRun(step, with: runReport(replay, completion))
                 return Answer(status: 204)
             }
-            if case .result(_, let change) = completion {
+            if case .result(let result, let change) = completion {
                 guard body["replay"] == nil else { throw .invalid("replay", "can have a result only in a backtest") }
-                if step.job.isRecorded, step.job.task.spec.isTurn { try await recordTurn(step, changing: change) }
+                if step.job.isRecorded { try await completeRecord(of: step, with: result, changing: change) }
             }
             record(lines, of: step)
             let ending = try await Problem.reporting { try await step.complete(completion, at: clock()) }
@@ -89,12 +89,12 @@ extension WorkRoutes {
         let text = body["result"]?.stringValue.map {
             journal.policy.redacted($0, cutTo: WorkerResult.copiedOutputBytes)
         }
-        return .result(
-            WorkerResult(
-                data: journal.policy.redacted(json: Array(value)), summary: summary.map(redact),
-                output: output.map(redact),
-                text: text?.storable, quality: quality),
-            conversation: try conversationChange(body["conversation"], call))
+        let data = Array(value)
+        var result = WorkerResult(
+            data: journal.policy.redacted(json: data), summary: summary.map(redact), output: output.map(redact),
+            text: text?.storable, quality: quality)
+        result.unredacted = UnredactedResult(data: data, output: output, redactedTo: result)
+        return .result(result, conversation: try conversationChange(body["conversation"], call))
     }
 
     static func checkSize(of value: ArraySlice<UInt8>, _ subject: String) throws(Problem) {
@@ -126,7 +126,8 @@ extension WorkRoutes {
     }
 
     private func replayOutcome(_ replay: JSONNode) throws(Problem) -> LeasedStep.Completion {
-        var fields = try replay.fields(["outcome", "message", "calls", "hidden", "skipped"], at: "replay")
+        let known = ["outcome", "message", "calls", "hidden", "untested", "skipped", "swapped"]
+        var fields = try replay.fields(known, at: "replay")
         let message = fields.text("message", 0...Self.outputBytes) ?? ""
         try fields.check(within: "replay")
         guard let outcome = replay["outcome"]?.stringValue.flatMap({ Self.replayOutcomes[$0] }) else {

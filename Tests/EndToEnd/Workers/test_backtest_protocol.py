@@ -35,7 +35,7 @@ def start(queue, **fields):
     """A claim that does not wait announces its worker only for a moment."""
 
     def attempt():
-        assert queue.claim(None, **BACKTEST) == []
+        assert queue.claim(fields.get("version"), **BACKTEST) == []
         reply = request(queue, **fields)
         return "no worker" not in reply.text and reply
 
@@ -111,12 +111,47 @@ def test_outcomes_with_an_equal_result(cluster, queue):
         ({}, {"hidden": ["answer"]}, "same"),
         ({"model": "openai"}, {"hidden": ["answer"]}, "hidden"),
         ({"model": "openai"}, {}, "hidden"),
+        ({}, {"untested": ["answer"]}, "same"),
         ({}, {"skipped": ["answer"]}, "different"),
+        ({}, {"swapped": ["ship", "charge"]}, "different"),
     ]
     for change, report, outcome in cases:
         path = start(queue, **change)
         queue.work("complete", queue.job(None, **BACKTEST), replay=MATCHES | report, result={"reply": "old"})
         assert cluster.api("GET", path)["runs"][0]["outcome"] == outcome
+
+
+def test_the_order_may_vary_within_one_version(cluster, queue):
+    queue.submit()
+    queue.work("complete", queue.job("v1"), result=1)
+    for version, outcome in ("v1", "same"), ("v2", "different"):
+        path = start(queue, version=version)
+        job = queue.job(version, **BACKTEST)
+        assert queue.post("complete", job, replay=MATCHES | {"swapped": ["ship"]}, result=1).status == 422
+        queue.work("complete", job, replay=MATCHES | {"swapped": ["ship", "charge"]}, result=1)
+        assert cluster.api("GET", path)["runs"][0]["outcome"] == outcome
+
+
+def test_redacted_text_is_compared_but_not_shown(cluster, client, queue, archive):
+    old, new = "ghp_" + "aB3dE6gH9" * 4, "ghp_" + "aB3dE6gH9" * 3 + "zY7xW4vU1"
+    cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
+    task_id = client.conversation(queue.name, "chat").send("pay").id
+    recorded = {"result": {"paid": old, "order": 7}, "output": old, "conversation": {"state": old}}
+    queue.work("complete", queue.job(None, conversations=True), **recorded)
+    archive(task_id)
+    cases = [
+        ({"result": {"order": 7, "paid": old}}, None),
+        ({"result": {"paid": new, "order": 7}}, "the result differs only in redacted text"),
+        ({"output": new}, "the result differs only in redacted text"),
+        ({"conversation": {"state": new}}, "the state differs"),
+    ]
+    for change, message in cases:
+        path = start(queue)
+        queue.work("complete", queue.job(None, **BACKTEST), replay=MATCHES, **recorded | change)
+        run = cluster.api("GET", f"{path}/runs/0")
+        assert run["outcome"] == ("different" if message else "same")
+        assert (run["first_difference"] or {}).get("message") == message
+        assert "aB3dE6gH9" not in str([run, queue.task(task_id)])
 
 
 def test_a_run_beyond_the_budget_fails_even_if_the_agent_goes_on(cluster, queue):
@@ -197,9 +232,15 @@ def test_production_goes_first_and_a_cancellation_ends_the_leases(cluster, queue
     assert queue.send("GET", path).status == 404
 
 
-def test_a_scorer_gets_both_results(cluster, queue):
+def await_erasure(queue, job):
+    query = f"SELECT 1 FROM task_deletions WHERE task_id = '{job['task_id']}'"
+    eventually(lambda: queue.cluster.psql("-c", query), "the erasure of the scorer")
+    assert queue.send("GET", f"/tasks/{job['task_id']}?consistency=strong").status == 404
+
+
+def test_a_scorer_gets_both_results_and_is_deleted_with_the_task(cluster, queue, archive):
     scorer = RawQueue(cluster, None)
-    recorded_task(queue)
+    task_id = recorded_task(queue)
     path = start(queue, scorer=scorer.name)
     queue.work("complete", queue.job(None, **BACKTEST), replay=MATCHES, result="new")
     job = scorer.job(None)
@@ -210,6 +251,30 @@ def test_a_scorer_gets_both_results(cluster, queue):
     eventually(lambda: cluster.api("GET", path)["status"] == "completed", "the score")
     backtest = cluster.api("GET", path)
     assert backtest["runs"][0]["score"] == 0.25 and 0 < backtest["spent_usd"] < 0.1
+    archive(job["task_id"])
+    cluster.api("DELETE", f"/tasks/{task_id}")
+    await_erasure(queue, job)
+    assert cluster.api("GET", path)["runs"][0]["score"] == 0.25
+
+
+@pytest.mark.parametrize("deleted", ["task", "conversation", "backtest"])
+def test_a_deletion_erases_a_running_scorer(cluster, client, queue, deleted):
+    scorer = RawQueue(cluster, None)
+    cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
+    chat = client.conversation(queue.name, "chat")
+    task_id = chat.send("hello").id
+    queue.work("complete", queue.job(None, conversations=True), result="old")
+    path = start(queue, scorer=scorer.name)
+    queue.work("complete", queue.job(None, **BACKTEST), replay=MATCHES, result="new")
+    job = scorer.job(None)
+    if deleted == "conversation":
+        chat.delete()
+    else:
+        cluster.api("DELETE", path if deleted == "backtest" else f"/tasks/{task_id}")
+    await_erasure(queue, job)
+    assert problem(scorer.post("complete", job, result=1)) == (409, "stale_lease")
+    if deleted != "backtest":
+        assert cluster.api("GET", path).items() >= {"status": "completed", "spent_usd": 0}.items()
 
 
 def test_a_turn_reads_its_history_after_later_turns_have_replaced_it(cluster, client, queue, archive):

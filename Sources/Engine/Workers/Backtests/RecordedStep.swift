@@ -6,7 +6,9 @@ package struct RecordedStep: Sendable {
     /// The start of the name of the hidden checkpoint with a `TurnRecording`. The attempt follows.
     package static let turnPrefix = "(model) turn "
     /// The same for a row that marks a checkpoint which has begun a model call. That call may have no response.
-    package static let callerPrefix = "(model) caller "
+    static let callerPrefix = "(model) caller "
+    /// The same for the digest of an `UnredactedResult`. The attempt follows.
+    package static let resultPrefix = "(model) result "
     /// No response has this sequence. A run takes it when one of its model calls fails.
     static let failedCall = UInt64.max
 
@@ -31,17 +33,14 @@ package struct RecordedStep: Sendable {
         self.task = task
         self.step = step
         self.row = row
-        let rows = state.checkpoints(of: key, step: step).filter {
-            $0.record.isModelResponse && !$0.name.hasPrefix(Self.turnPrefix)
-        }
-        callers = Set(rows.map(\.callingCheckpoint))
-        responses = Self.effectiveResponses(among: rows)
+        let rows = state.checkpoints(of: key, step: step)
+        callers = Set(rows.filter { $0.holdsResponse || $0.name.hasPrefix(Self.callerPrefix) }.map(\.callingCheckpoint))
+        responses = Self.effectiveResponses(among: rows.filter(\.holdsResponse))
         responsesByRequest = Dictionary(grouping: responses) { Self.requestDigest(in: $0.name) }
     }
 
     /// Without `replay_model_calls`, an attempt pays again for the calls of the checkpoints that it runs again.
-    private static func effectiveResponses(among rows: [CheckpointView]) -> [CheckpointView] {
-        let all = rows.filter { !$0.name.hasPrefix(callerPrefix) }
+    private static func effectiveResponses(among all: [CheckpointView]) -> [CheckpointView] {
         let lastAttempts = Dictionary(all.map { ($0.callingCheckpoint, $0.record.attempt) }, uniquingKeysWith: max)
         let effective = all.filter { row in
             row.record.details.isOnlyRecorded
@@ -79,11 +78,23 @@ package struct RecordedStep: Sendable {
         let bytes = try await state.content(of: stored, in: task.key, reading: values)
         return try? TurnRecording(serializedBytes: bytes)
     }
+
+    /// Nil if redaction has removed nothing from the result.
+    func unredactedDigest(reading values: ValueStore) async throws(WorkerError) -> [UInt8]? {
+        guard let stored = checkpoint(named: "\(Self.resultPrefix)\(row.claims)") else { return nil }
+        return try await state.content(of: stored, in: task.key, reading: values)
+    }
 }
 
 extension CheckpointView {
     /// The checkpoint whose function called the model for this response; empty for none.
     package var callingCheckpoint: String { record.details.modelCaller.checkpoint }
+
+    /// False for the other hidden rows of a record.
+    package var holdsResponse: Bool {
+        let others = [RecordedStep.turnPrefix, RecordedStep.callerPrefix, RecordedStep.resultPrefix]
+        return record.isModelResponse && !others.contains { name.hasPrefix($0) }
+    }
 }
 
 extension ClusterState {

@@ -27,7 +27,11 @@ package struct RunReport: Sendable {
     package var message = ""
     package var calls: [Call] = []
     package var hidden: [String] = []
+    /// The reused checkpoints that may have called a provider without the gateway.
+    package var untested: [String] = []
     package var skipped: [String] = []
+    /// Two effects in the order of the run, which is not that of the record.
+    package var swapped: (first: String, second: String)?
     /// Nil unless the agent has returned.
     package var result: WorkerResult?
     package var change: ConversationChange?
@@ -54,9 +58,12 @@ package struct RunComparison: Sendable {
     private let record: RecordedStep
     private let replay: ReplayRecord
     private let backtest: BacktestRecord
+    private let hasNewInstructions: Bool
+    private let hasNewVersion: Bool
     private var calls: [Pair] = []
     /// What the step has produced besides its result, where that differs.
     private var changedOutputs: [Pair] = []
+    private var differsUnredacted = false
 
     package init(
         _ run: RunReport, with record: RecordedStep, replay: ReplayRecord, of backtest: BacktestRecord,
@@ -66,6 +73,10 @@ package struct RunComparison: Sendable {
         self.record = record
         self.replay = replay
         self.backtest = backtest
+        let old = record.state.instructions(ofStep: record.step, of: record.task) ?? Instructions()
+        let models = [old.model, backtest.spec.model].map { $0.isEmpty ? "auto" : $0 }
+        hasNewInstructions = old.prompt != backtest.spec.prompt || models[0] != models[1]
+        hasNewVersion = record.task.record.binding(ofStep: record.step)?.version != replay.job.lease.version
         let stored = try await record.state.load(record.row.result)
         let document = JSONValue.read(stored)
         if let file = AgentResult.DataFile(inResult: stored) {
@@ -80,6 +91,14 @@ package struct RunComparison: Sendable {
             result.output.map { [Pair(name: "output", before: document?["output"], after: .string($0))] } ?? []
         if let turn = try await record.turn(reading: values) { outputs += try pairs(of: turn) }
         changedOutputs = outputs.filter { $0.before != $0.after }
+        differsUnredacted = try await record.unredactedDigest(reading: values) != result.unredacted?.digest
+    }
+
+    /// Code that is known to be unchanged may still vary its order, as a loop over a set does.
+    private var swapped: (first: String, second: String)? {
+        let mayHaveChanged =
+            hasNewInstructions || hasNewVersion || replay.madePaidCalls || replay.job.lease.version.isEmpty
+        return mayHaveChanged ? run.swapped : nil
     }
 
     private mutating func pairCalls(_ values: ValueStore) async throws {
@@ -95,6 +114,8 @@ package struct RunComparison: Sendable {
             }
             calls.append(Pair(name: call.name, before: old, after: call.after))
         }
+        guard let (first, second) = swapped else { return }
+        calls.append(Pair(name: "order", before: "\(second), \(first)", after: "\(first), \(second)"))
     }
 
     private func pairs(of turn: TurnRecording) throws -> [Pair] {
@@ -117,7 +138,7 @@ package struct RunComparison: Sendable {
         var report = BacktestReport()
         let verdict = verdict()
         report.outcomeCode = verdict.outcome
-        report.comparison = comparison(saying: verdict.message, policy)
+        report.comparison = comparison(verdict.outcome, saying: verdict.message, policy)
         let taken = Set(replay.taken.map(\.sequence))
         for response in record.responses {
             let call = response.record.details.modelCall
@@ -142,20 +163,24 @@ package struct RunComparison: Sendable {
         }
         guard run.outcome == .matches else { return (run.outcome == .diverged ? .diverged : .failed, run.message) }
         if let name = run.skipped.first { return (.different, "the run has not called \"\(name)\"") }
+        if let (first, second) = swapped {
+            return (.different, "the order differs: the run has called \"\(first)\" before \"\(second)\"")
+        }
         if before != after { return (.different, "the result differs") }
         if let output = changedOutputs.first { return (.different, "the \(output.name) differs") }
+        if differsUnredacted { return (.different, "the result differs only in redacted text") }
         return hidingReason().map { (.hidden, $0) } ?? (.same, "")
     }
 
     /// Why an equal result does not show that the change is harmless.
     private func hidingReason() -> String? {
-        let old = record.state.instructions(ofStep: record.step, of: record.task) ?? Instructions()
-        let models = [old.model, backtest.spec.model].map { $0.isEmpty ? "auto" : $0 }
-        let hasNewInstructions = old.prompt != backtest.spec.prompt || models[0] != models[1]
-        let hasNewVersion = record.task.record.binding(ofStep: record.step)?.version != replay.job.lease.version
         if let name = run.hidden.first, hasNewInstructions || hasNewVersion || replay.madePaidCalls {
             let cause = "\"\(name)\" had called a model and is not read-only, so its record was used"
             return run.message.isEmpty ? cause : run.message
+        }
+        if let name = run.untested.first, hasNewInstructions || hasNewVersion {
+            return "\"\(name)\" has not run, and may call a provider directly; "
+                + "if all model calls use the gateway, register the agent with gateway_only"
         }
         guard hasNewInstructions, !replay.madePaidCalls, !record.callers.isEmpty else { return nil }
         return "no model request has changed, so the agent does not use the new ctx.model or ctx.prompt"
@@ -163,16 +188,23 @@ package struct RunComparison: Sendable {
 
     // MARK: Side by side
 
+    private func firstCheckpoint(_ outcome: BacktestOutcomeCode) -> String? {
+        guard outcome != .same else { return nil }
+        let cause = outcome == .hidden ? run.hidden.first ?? run.untested.first : swapped?.first
+        return run.calls.first?.name ?? run.skipped.first ?? cause
+    }
+
     /// Shortens the texts, and then drops rows from the middle, until the comparison fits.
-    private func comparison(saying message: String, _ policy: JournalPolicy) -> BacktestComparison {
+    private func comparison(
+        _ outcome: BacktestOutcomeCode, saying message: String, _ policy: JournalPolicy
+    ) -> BacktestComparison {
         let limit = BacktestLimits.comparisonBytes(amongRuns: backtest.runs.count)
         func text(_ value: JSONValue) -> String {
             if let plain = value.stringValue { return policy.redact(plain) }
             return String(decoding: policy.redacted(json: value.written()), as: UTF8.self)
         }
         var comparison = BacktestComparison()
-        let first = message.isEmpty ? nil : calls.first?.name ?? (before == after ? run.hidden.first : nil)
-        comparison.checkpoint = policy.redacted(first ?? "", cutTo: limit / 8)
+        comparison.checkpoint = policy.redacted(firstCheckpoint(outcome) ?? "", cutTo: limit / 8)
         comparison.message = policy.redacted(message, cutTo: limit / 3)
         comparison.rows = (calls + changedOutputs + [Pair(name: "result", before: before, after: after)]).map { pair in
             var row = ComparisonRow()

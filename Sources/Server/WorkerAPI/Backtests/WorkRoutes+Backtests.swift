@@ -56,7 +56,11 @@ extension WorkRoutes {
             return names
         }
         report.hidden = try names("hidden")
+        report.untested = try names("untested")
         report.skipped = try names("skipped")
+        let swapped = try names("swapped")
+        guard swapped.isEmpty || swapped.count == 2 else { throw .invalid("replay.swapped", "must have two names") }
+        if !swapped.isEmpty { report.swapped = (first: swapped[0], second: swapped[1]) }
         for (place, element) in try elements("calls").enumerated() {
             let path = "replay.calls[\(place)]"
             var fields = try element.fields(["name", "recorded", "before", "value", "error", "arguments"], at: path)
@@ -85,13 +89,25 @@ extension WorkRoutes {
         command.holder = step.token.holder
         command.outcomeCode = run.outcome
         do throws(Problem) {
-            command.backtest = try await Problem.offLoop { try await report(on: run, step.job, replay, backtest) }
+            let report = try await Problem.offLoop { try await self.report(on: run, step.job, replay, backtest) }
+            try await checkNotExpired(step.key)
+            command.backtest = report
         } catch {
             guard error.code == .valueLost else { throw error }
             command.message = error.detail ?? ""
         }
         _ = try await Problem.reporting { try await step.propose(.replayReported(command)) }
         backtestRuns.with(command.backtest.outcomeCode.name ?? "failed").increment()
+    }
+
+    /// Apply refuses copies of a deleted task, but retention leaves no trace there, and the record may be cached.
+    private func checkNotExpired(_ key: TaskKey) async throws(Problem) {
+        guard cluster.state.highestExpiredWall > 0 else { return }
+        do throws(Problem) {
+            _ = try await tasks.document(key, cluster.state, isStrong: false)
+        } catch {
+            throw error.code == .notFound ? Problem(.valueLost, "the task has expired or was deleted") : error
+        }
     }
 
     private func report(on run: RunReport, _ job: JobView, _ replay: ReplayRecord, _ backtest: BacktestRecord)

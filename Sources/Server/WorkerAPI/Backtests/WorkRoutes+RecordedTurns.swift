@@ -2,7 +2,6 @@ import APICore
 import APISupport
 import ClusterState
 import FoundationEssentials
-import Logging
 import Orchestration
 import SwiftProtobuf
 import Workers
@@ -12,24 +11,8 @@ extension WorkRoutes {
     /// How many later replacements of the history a read follows.
     private static let replacementsFollowed = 100
 
-    /// Stores what the turn has read, before its commit changes that. A failure must not fail the turn.
-    func recordTurn(_ step: LeasedStep, changing change: ConversationChange?) async throws(Problem) {
-        var command = CheckpointSaved()
-        command.name = "\(RecordedStep.turnPrefix)\(step.job.record.claims)"
-        // This hides the row from workers and the journal.
-        command.details.modelCaller.callID = "turn"
-        guard step.checkpoint(named: command.name) == nil else { return }
-        do {
-            let recording = try await newRecording(of: leasedTurn(step), change ?? ConversationChange())
-            _ = try await step.store(recording.serializedBytes(), as: command, counting: checkpoints)
-        } catch {
-            // An earlier operation of the flush has failed, so the completion must not be applied either.
-            if BatchPlace.current?.isSkipped == true { throw Problem(WorkerError.unexpectedOutcome) }
-            logger.warning("cannot record a turn for backtests", metadata: ["task_id": "\(step.key.id)"])
-        }
-    }
-
-    private func newRecording(of leased: LeasedTurn, _ change: ConversationChange) async throws -> TurnRecording {
+    /// What the turn has read, before its commit changes that.
+    func newRecording(of leased: LeasedTurn, _ change: ConversationChange) async throws -> TurnRecording {
         let conversation = leased.conversation
         var recording = TurnRecording()
         recording.start = Data(try await start(of: leased).body)

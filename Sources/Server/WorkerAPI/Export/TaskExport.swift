@@ -49,8 +49,7 @@ struct TaskExport: Sendable {
             JSONWriter.document { json in json.object { view.write(content: content, to: &$0) } }
         }
         try await write("messages", messages, to: output, as: Self.message)
-        let responses = rows.filter { $0.record.isModelResponse && !$0.name.hasPrefix(RecordedStep.callerPrefix) }
-        try await write("model_responses", responses, to: output, as: Self.modelResponse)
+        try await write("model_responses", rows.filter(\.holdsResponse), to: output, as: Self.modelResponse)
         try await output(Array("}".utf8))
     }
 

@@ -1,0 +1,30 @@
+import Digests
+import JSON
+
+/// A result from which redaction has removed text. Only its digest is stored, in the record for backtests.
+package struct UnredactedResult: Sendable {
+    /// JSON.
+    private let data: [UInt8]
+    private let output: String?
+
+    /// Nil if redaction has removed nothing.
+    package init?(data: [UInt8], output: String?, redactedTo result: WorkerResult) {
+        guard data != result.data || output != result.output else { return nil }
+        self.data = data
+        self.output = output
+    }
+
+    /// The order of an object's members does not count, as in the comparison of redacted results.
+    package var digest: [UInt8] {
+        let value = JSONValue.read(data).map(Self.sorted)?.written() ?? data
+        return Array(Digest.sha256(value + (output.map { JSONValue.string($0).written() } ?? [])))
+    }
+
+    private static func sorted(_ value: JSONValue) -> JSONValue {
+        switch value {
+        case .array(let elements): .array(elements.map(sorted))
+        case .object(let object): JSONValue(members: object.dictionary.mapValues(sorted))
+        case .null, .bool, .integer, .number, .string: value
+        }
+    }
+}
