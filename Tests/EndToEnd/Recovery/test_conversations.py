@@ -83,11 +83,13 @@ def test_during_an_outage_active_ones_go_on_and_idle_ones_wait(cluster):
     idle.turn(0)
     await_eviction(cluster)
     job = active.begin(0)
+    scored = f"/tasks/{job['task_id']}"
     with stopped_postgres(cluster):
         waiting = [idle.post(number) for number in (1, 2)]
         active.commit(job, 0)
         active.turn(1)
         assert active.history() == [0, 1]
+        assert active.send("POST", f"{scored}/feedback", {"name": "tone", "score": 1}).status == 503
         assert not idle.claim()
         assert idle.send("DELETE", idle.path).status == 503
     for done, task_id in enumerate(waiting):
@@ -96,6 +98,7 @@ def test_during_an_outage_active_ones_go_on_and_idle_ones_wait(cluster):
         idle.commit(job, done + 1)
     await_eviction(cluster)
     assert (idle.history(), active.history()) == ([0, 1, 2], [0, 1])
+    assert [one["name"] for one in active.api("GET", f"{scored}/scores")["scores"]] == ["tone"]
 
 
 @pytest.mark.parametrize("ending", ["deletion", "expiry"])
