@@ -117,6 +117,7 @@ class Worker:
         public_approvals: Sequence[str] = ...,
         replay_model_calls: bool = ...,
         record_days: int = ...,
+        gateway_only: bool = ...,
         read_only_tools: Sequence[str] = ...,
         read_only_nodes: Sequence[str] = ...,
         child_task_types: Sequence[str] = ...,
@@ -135,7 +136,8 @@ class Worker:
         and decides the approvals of those in `public_approvals`.
 
         With `record_days`, the cluster keeps its completed tasks that long for backtests. A backtest may run the
-        framework's tools in `read_only_tools`, and the LangGraph nodes in `read_only_nodes`.
+        framework's tools in `read_only_tools`, and the LangGraph nodes in `read_only_nodes`. `gateway_only` declares
+        that every model call uses `ctx.base_url`; without it, a checkpoint that does not run may hide a change.
         """
         definitions.validate(definition)
 

@@ -8,11 +8,12 @@ from harness import eventually
 from support import TIMEOUT, progress
 
 
-def ask(ctx, question):
+def ask(ctx, question, url=None):
     messages = [{"role": "system", "content": ctx.prompt}, {"role": "user", "content": question}]
     body = json.dumps({"model": ctx.model, "messages": messages, "max_tokens": 50}).encode()
     headers = {"Authorization": f"Bearer {ctx.api_key}", "Content-Type": "application/json"}
-    with urllib.request.urlopen(urllib.request.Request(f"{ctx.base_url}/chat/completions", body, headers)) as response:
+    request = urllib.request.Request(f"{url or ctx.base_url}/chat/completions", body, headers)
+    with urllib.request.urlopen(request) as response:
         return json.load(response)["choices"][0]["message"]["content"]
 
 
@@ -34,6 +35,8 @@ class RecordedAgent:
     name: str
     # A test can replace it, as a deployment does.
     code: object
+    # Starts another worker with the version that it gets.
+    start_worker: object = field(default=None, repr=False)
 
     def record(self, messages=(), **fields):
         task = self.client.submit(self.name, **fields)

@@ -76,14 +76,20 @@ def recorded(cluster, client, model):
     """Runs a function as a new agent with `record_days`, which its worker creates."""
     with contextlib.ExitStack() as stack:
 
-        def start(function, **definition):
+        def start(function, version=None, **definition):
             name = unique("agent_")
-            options = {"grace_seconds": 0, "lease_seconds": TIMEOUT, "idle_seconds": 0.02}
-            worker = amas.Worker(name, url=cluster.url, token=cluster.key, **options)
             agent = RecordedAgent(cluster, client, model, name, function)
-            worker.agent(name, record_days=1, prompt="Old.", **definition)(lambda ctx: agent.code(ctx))
-            threading.Thread(target=worker.run, daemon=True).start()
-            stack.callback(worker.stop)
+            definition = {"record_days": 1, "prompt": "Old.", "gateway_only": True, **definition}
+
+            def start_worker(version):
+                options = {"grace_seconds": 0, "lease_seconds": TIMEOUT, "idle_seconds": 0.02, "version": version}
+                worker = amas.Worker(name, url=cluster.url, token=cluster.key, **options)
+                worker.agent(name, **definition)(lambda ctx: agent.code(ctx))
+                threading.Thread(target=worker.run, daemon=True).start()
+                stack.callback(worker.stop)
+
+            agent.start_worker = start_worker
+            start_worker(version)
             await_agent(cluster, name)
             return agent
 

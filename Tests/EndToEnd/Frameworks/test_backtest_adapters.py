@@ -49,7 +49,8 @@ def test_a_tool_gets_its_record_by_its_name_and_arguments(recorded, model, effec
     agent.check_unchanged(task)
     effects.clear()
     for turns, outcome, paid in [
-        ([pay, note[::-1] + look], "same", 3),
+        ([note[::-1] + look, pay], "same", 3),
+        ([pay, note + look], "different", 3),
         ([orders("look", "new") + note, pay], "different", 3),
         ([orders("note", "other")], "diverged", 1),
         ([note + note], "diverged", 1),
@@ -57,19 +58,23 @@ def test_a_tool_gets_its_record_by_its_name_and_arguments(recorded, model, effec
     ]:
         found = agent.backtest(task, prompt=script(*turns))
         assert (found.outcome, found.paid) == (outcome, paid), found
+        assert ("order" in found.rows) == (turns[0] == pay), found
     assert found.rows[found.first_difference["checkpoint"]][1] == 'Turn 1. \npay({"order": "other"})', found
     assert effects.names == ["new"]
     check_call_ids(model)
 
 
 @pytest.mark.parametrize("framework", ["openai", "pydantic", "langgraph"])
-@pytest.mark.parametrize(("read_only_tools", "outcome"), [([], "hidden"), (["delegate"], "same")])
-@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("read_only_tools", "outcome"), [pytest.param([], "hidden", marks=pytest.mark.slow), (["delegate"], "same")]
+)
 def test_a_sub_agent_runs_only_in_a_read_only_tool(recorded, effects, framework, read_only_tools, outcome):
     prompt = script([("delegate", {"input": LOOK})])
     code = scripted(lambda prompt: SUPPORTS[framework](effects.record).run(prompt), prompt)
     agent = recorded(code, read_only_tools=read_only_tools)
-    run = agent.backtest(agent.record(), prompt=f"{prompt} ")
+    task = agent.record()
+    agent.check_unchanged(task)
+    run = agent.backtest(task, prompt=f"{prompt} ")
     assert (run.outcome, run.paid, effects.names) == (outcome, 2, ["a"]), run
 
 
@@ -92,7 +97,6 @@ def test_a_turn_with_memory_and_an_approval(recorded, client, model, effects, ru
 
 
 @pytest.mark.parametrize("framework", ["openai", "pydantic", "langgraph"])
-@pytest.mark.slow
 def test_a_cancelled_run_and_a_failed_attempt_leave_no_difference(recorded, effects, framework):
     async def code(ctx):
         async def hang(order):
@@ -121,7 +125,8 @@ def test_an_openai_handoff_gets_its_record(recorded, effects):
 
     agent = recorded(scripted(run, script([("hand", {})], orders("look", "a"))))
     found = agent.backtest(agent.record(), prompt=script(orders("look", "a"), [("hand", {})]))
-    assert (found.outcome, effects.names) == ("same", ["a", "handoff"]), found
+    assert (found.outcome, effects.names) == ("different", ["a", "handoff"]), found
+    assert "the order differs" in found.first_difference["message"]
 
 
 async def openai_at(url, text):

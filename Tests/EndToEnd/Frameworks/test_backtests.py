@@ -4,14 +4,17 @@ import asyncio
 import contextlib
 import functools
 import itertools
+import re
 import threading
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 import amas
 import pytest
 from amas._digests.inputs import Inputs
 from backtesting import ask
+from harness import PROJECT, eventually
 from support import TIMEOUT, fail_once
 
 DRAFT = amas.Checkpoint("draft", read_only=True)
@@ -66,6 +69,8 @@ def test_invalid_options_are_refused():
             amas.Worker("queue").agent(record_days=days)
     with pytest.raises(TypeError, match="list of tool names"):
         amas.Worker("queue").agent(read_only_tools="look")
+    with pytest.raises(TypeError, match="gateway_only .* True or False"):
+        amas.Worker("queue").agent(gateway_only="no")
     with pytest.raises(TypeError, match="True or False"):
         amas.Checkpoint("pay", read_only="no")
 
@@ -99,6 +104,115 @@ def test_what_follows_a_new_response(recorded, effects, action):
     if outcome == "diverged":
         assert run.rows.pop("draft") == ("Sample 1.", "Sample 2.")
         assert any("Sample 2." in str(after) for _, after in run.rows.values()), run
+
+
+def test_the_example_of_the_manual_goes_on_past_its_mail(recorded, effects):
+    class Registry:
+        def agent(self, **definition):
+            return lambda function: recorded(function, **{"gateway_only": False, **definition})
+
+    example = re.search(r"```python\n(.*?)```", (PROJECT / "docs/backtests.md").read_text(), re.DOTALL)[1]
+    names = {"amas": amas, "worker": Registry(), "send_mail": effects.record}
+    names["ask_model"] = lambda prompt, description: ask(amas.current(), description)
+    exec(example, names)
+    agent = names["support"]
+    task = agent.record()
+    agent.check_unchanged(task)
+    run = agent.backtest(task, prompt="New.")
+    assert (run.outcome, run.rows["result"], effects.names) == ("different", ("Sample 1.", "Sample 2."), ["Sample 1."])
+
+
+def in_sequence(ctx, names):
+    for name in names:
+        ctx.step(name, str, name)
+
+
+def far_apart(ctx, names):
+    for name in names:
+        ctx.step(name, str, name)
+        for number in range(10):
+            ctx.step(LOOK, str, number)
+
+
+def with_an_approval(ctx, names):
+    for name in names:
+        if name == "charge":
+            ctx.request_approval(name)
+        else:
+            ctx.step(name, str)
+
+
+def in_read_only_checkpoints(ctx, names):
+    def outer(name):
+        ctx.step(name, str, name)
+        if name == "ship":
+            ask(ctx, "Ship?")
+
+    for name in names:
+        ctx.step(LOOK, outer, name)
+
+
+async def in_tasks(ctx, names):
+    for name in names:
+        await asyncio.create_task(ctx.astep(name, asyncio.sleep, 0))
+        await asyncio.to_thread(ctx.step, f"{name} log", str)
+
+
+def in_parallel(ctx, names):
+    """The second begins after the first has returned, but nothing in the program says so."""
+    started, returned = threading.Event(), threading.Event()
+
+    def work(name):
+        (started if name == names[0] else returned).wait(TIMEOUT)
+        ctx.step(name, str, name)
+        returned.set()
+
+    with ThreadPoolExecutor() as pool:
+        pool.map(work, names)
+        started.set()
+
+
+@pytest.fixture
+def short_stall(monkeypatch):
+    """A parallel call first waits for the one that the record has before it."""
+    monkeypatch.setattr("amas._replay.order.FIRST_STALL_SECONDS", 0.1)
+
+
+@pytest.mark.parametrize("style", [in_sequence, far_apart, with_an_approval, in_read_only_checkpoints, in_tasks])
+def test_swapped_effects_are_a_difference(recorded, short_stall, style):
+    agent = recorded(lambda ctx: style(ctx, ["charge", "ship"]))
+    task = agent.record()
+    agent.check_unchanged(task)
+    agent.code = lambda ctx: style(ctx, ["ship", "charge"])
+    run = agent.backtest(task)
+    assert run.outcome == "different" and "the order differs" in run.first_difference["message"], run
+    if style is in_sequence:
+        assert (run.first_difference["checkpoint"], run.rows["order"]) == ("ship", ("charge, ship", "ship, charge"))
+
+
+def test_parallel_effects_have_no_order(recorded, short_stall):
+    agent = recorded(lambda ctx: in_parallel(ctx, ["charge", "ship"]))
+    task = agent.record()
+    for style in in_parallel, in_sequence:
+        agent.code = functools.partial(style, names=["ship", "charge"])
+        agent.check_unchanged(task)
+
+
+@pytest.mark.parametrize("read_only", [False, True])
+def test_a_direct_call_of_a_provider_hides_every_change(recorded, cluster, model, read_only):
+    def code(ctx):
+        ctx.step(DRAFT, ask, ctx, "Through the gateway.")
+        return ctx.step(amas.Checkpoint("direct", read_only=read_only), ask, ctx, "Write.", f"{model.url}/v1")
+
+    agent = recorded(code, version="v1", gateway_only=False)
+    task = agent.record()
+    agent.check_unchanged(task)
+    agent.start_worker("v2")
+    eventually(lambda: "v2" in str(cluster.api("GET", f"/queues/{agent.name}/versions")), "the new worker")
+    for change, paid in ({"prompt": "New."}, 1), ({"model": "scripted"}, 1), ({"version": "v2"}, 0):
+        run = agent.backtest(task, **{"version": "v1", **change})
+        assert (run.outcome, run.paid) == ("hidden", paid), (change, run)
+        assert '"direct" has not run' in run.first_difference["message"]
 
 
 def test_a_read_only_function_without_a_model_runs_only_for_new_arguments(recorded, client, effects):

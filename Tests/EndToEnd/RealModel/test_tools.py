@@ -146,7 +146,7 @@ def test_recorded_runs_are_backtested_with_another_prompt(providers, capsys):
         )
         client = stack.enter_context(amas.Client(cluster.url, cluster.key))
         worker = amas.Worker("support", url=cluster.url, token=cluster.key, slots=1, lease_seconds=60, grace_seconds=0)
-        worker.agent(record_days=1, prompt=OLD_PROMPT, read_only_tools=["order_status"])(support)
+        worker.agent(record_days=1, gateway_only=True, prompt=OLD_PROMPT, read_only_tools=["order_status"])(support)
         threading.Thread(target=worker.run, daemon=True).start()
         stack.callback(worker.stop)
         eventually(lambda: cluster.send("GET", "/api/v1/agents/support").status == 200, "the agent", TIMEOUT_SECONDS)

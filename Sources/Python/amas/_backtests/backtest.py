@@ -21,6 +21,7 @@ from .differences import MOST_REPORTED, Differences, describe_arguments
 from .left_over import read_left_over
 from .races import Losers, RecordedOrder
 from .record import Record, RecordedCall, canonical
+from .swaps import Swaps
 
 # Ends a loop that polls for something that only an effect would bring about.
 MOST_NEW_CALLS: int = 1_000
@@ -39,8 +40,13 @@ class Backtest(Steps):
         self.differences: Differences = Differences(attempt.lease)
         # What hides a change, besides the reused records that had called a model.
         self.hidden: list[str] = []
+        # The agent declares that no checkpoint calls a provider directly.
+        self.is_gateway_only: bool = False
+        # The checkpoints whose functions have not run.
+        self._reused: list[str] = []
         self._model_checkpoints: set[str] = set(attempt.lease.job["backtest"]["model_checkpoints"])
         self._record: Record = Record(attempt.history, self._model_checkpoints, read_left_over(attempt, self.store))
+        self._swaps: Swaps = Swaps(self._record.calls())
         self._losers: Losers = Losers(attempt)
         # The record of each call that does not get a recorded outcome.
         self._counterparts: dict[Call, RecordedCall] = {}
@@ -56,7 +62,9 @@ class Backtest(Steps):
             return {
                 "calls": self.differences.calls[:MOST_REPORTED],
                 "hidden": (self._record.hidden() + self.hidden)[:MOST_REPORTED],
+                "untested": [] if self.is_gateway_only else self._reused[:MOST_REPORTED],
                 "skipped": self._record.skipped()[:MOST_REPORTED] if has_returned else [],
+                "swapped": self._swaps.first,
             }
 
     def begin(self, call: Call) -> None:
@@ -72,6 +80,7 @@ class Backtest(Steps):
             recorded = self._record.take(call) or self._record.counterpart(call)
             if not recorded:
                 self._name_new_call(call)
+                self._swaps.add(call, None)
                 return
             # The cluster finds model responses by this name, and inner calls find their records.
             call.name = recorded.entry.name
@@ -82,9 +91,13 @@ class Backtest(Steps):
             if recorded.taken_by is call and recorded.has_outcome and not self._runs_again(call, recorded):
                 # A replay takes the value out of its entry.
                 call.entry = dataclasses.replace(recorded.entry, content=dict(recorded.entry.content))
+                # The package's own calls have no function of the agent.
+                if call.has_key and call.recorded_as.is_reported:
+                    self._reused.append(call.name)
             else:
                 self._counterparts[call] = recorded
                 recorded.is_replaced = call.is_read_only and not _has_lost(call, recorded)
+            self._swaps.add(call, recorded if call.entry else None)
 
     def match(self, call: Call, may_wait: bool) -> Iterator[float]:
         return iter(())
@@ -114,6 +127,7 @@ class Backtest(Steps):
             self._attempt.calls += 1
             if recorded := self._record.take(call, canonical(details)):
                 call.name = recorded.entry.name
+                self._swaps.add(call, recorded)
                 return dict(recorded.entry.content["value"])
             call.name = call.identity.prefix + call.identity.base
             self._diverge_at(call, self._record.counterpart(call), json.dumps(details or subject, ensure_ascii=False))

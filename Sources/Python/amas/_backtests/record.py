@@ -66,6 +66,9 @@ class Record:
             for recorded in self._checkpoints[name], *self._enclosing(self._checkpoints[name]):
                 recorded.has_called_model = True
 
+    def calls(self) -> Iterator[RecordedCall]:
+        return (recorded for calls in self._by_kind.values() for recorded in calls)
+
     def take(self, call: Call, details: str = "") -> RecordedCall | None:
         """The first free record with the call's key or arguments, preferably that of the same branch."""
         assert call.inputs
@@ -90,7 +93,7 @@ class Record:
 
     def rewind(self, outer: Call) -> None:
         """Frees the records that a read-only function has used, before its next try."""
-        for recorded in self._all():
+        for recorded in self.calls():
             if recorded.taken_by and outer in recorded.taken_by.branch.enclosing_calls():
                 recorded.taken_by = None
                 self._offer(recorded)
@@ -103,10 +106,10 @@ class Record:
         return recorded.identity.ticket if recorded and recorded.has_outcome and not recorded.is_left_over else None
 
     def hidden(self) -> list[str]:
-        return _names(each for each in self._all() if each.has_called_model and each.taken_by and not each.is_replaced)
+        return _names(each for each in self.calls() if each.has_called_model and each.taken_by and not each.is_replaced)
 
     def skipped(self) -> list[str]:
-        return _names(filter(self._is_skipped, self._all()))
+        return _names(filter(self._is_skipped, self.calls()))
 
     def _is_skipped(self, recorded: RecordedCall) -> bool:
         if recorded.taken_by or recorded.is_left_over or not recorded.has_outcome or self._is_read_only(recorded):
@@ -141,9 +144,6 @@ class Record:
     def _offer(self, recorded: RecordedCall) -> None:
         callers = self._free[_kind_of(recorded.identity), recorded.identity.notes.inputs + recorded.details]
         bisect.insort(callers.setdefault(_caller_of(recorded.identity), []), recorded, key=lambda each: each.rank)
-
-    def _all(self) -> Iterator[RecordedCall]:
-        return (recorded for calls in self._by_kind.values() for recorded in calls)
 
     def _enclosing(self, recorded: RecordedCall) -> Iterator[RecordedCall]:
         return filter(None, map(self._checkpoints.get, starts_of(recorded.identity.prefix, "/")))

@@ -26,6 +26,8 @@ async def wait_for_turn_async(call: Call) -> None:
 def pass_turn(call: Call) -> None:
     attempt = attempt_of(call.branch)
     with attempt.lease.lock:
+        if not call.has_returned:
+            call.precede_later_calls()
         call.has_returned = True
         attempt.guard.path.note_return(call)
         call.branch.waiting = None

@@ -56,6 +56,8 @@ class Notes(NamedTuple):
     role: int = Role.EFFECT
     # A digest of `RecordedAs.kind` and its run.
     kind: str = ""
+    # The digests of the names of its predecessors, separated by spaces.
+    after: str = ""
 
     @property
     def code(self) -> str:
@@ -112,6 +114,8 @@ class Identity(NamedTuple):
         text = encode([FORMAT, len(self.prefix), len(self.base), *fields])
         if len(text) > CALL_BYTES and (self.notes.track or self.notes.arguments):
             return self._replace(notes=self.notes._replace(track=None, arguments="")).to_text()
+        if len(text) > CALL_BYTES and self.notes.after:
+            return self._replace(notes=self.notes._replace(after=self.notes.after.partition(" ")[2])).to_text()
         return text.decode()
 
     @staticmethod

@@ -21,6 +21,7 @@ from .entry import Entry
 from .handlers import caught_error
 from .identity import Identity, Notes, Role, describe_site
 from .order import Order
+from .predecessors import Predecessor, Predecessors, merged
 
 # The path of the threads and tasks whose start was not observed.
 UNKNOWN: str = "?"
@@ -69,6 +70,7 @@ class Level:
         self.has_callback_parts: bool = False
         self.root: Branch = Branch(self, call.branch if call else None, "", "")
         self.root.is_compensating = bool(call and call.is_compensation)
+        self.root.predecessors = call.predecessors if call else ()
         self.branches: dict[str, Branch] = {"": self.root}
         # The branches that follow a track of the stored path, by its name.
         self.followers: dict[str, Branch] = {"": self.root}
@@ -176,6 +178,8 @@ class Branch:
         self.has_strayed: bool = False
         # The exception that was being handled when it was started.
         self.handled_error: BaseException | None = None
+        # Only a recorded task has them.
+        self.predecessors: Predecessors = parent.predecessors if parent else ()
 
     @property
     def follower(self) -> "Branch":
@@ -194,6 +198,15 @@ class Branch:
             self._is_finished = is_finished
             if self.has_passed_call:
                 self.note_passed(self.passed)
+            self.follow(self.predecessors)
+
+    def follow(self, predecessors: Predecessors) -> None:
+        """A finished branch passes them on to its parent. The caller holds the attempt's lock."""
+        if not predecessors or self.path == UNKNOWN:
+            return
+        self.predecessors = merged(self.predecessors, predecessors)
+        if self.is_finished and self.parent and self.parent.level is self.level:
+            self.parent.follow(predecessors)
 
     def note_passed(self, sequence: float, is_own: bool = True) -> None:
         """The caller holds the attempt's lock."""
@@ -350,6 +363,7 @@ class Call:
             body, function_name = function_digests(function)
             notes = notes._replace(body=body, function=function_name)
         self.recorded_as: RecordedAs = recorded_as
+        self.predecessors: Predecessors = branch.predecessors
         # Set in a recorded task and in a backtest, until the call has ended.
         self.inputs: Inputs | None = None
         if branch.level.attempt.lease.is_recorded:
@@ -416,6 +430,11 @@ class Call:
                 subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, prefixes)),
             )
 
+    def precede_later_calls(self, name_prefix: str = "") -> None:
+        """The caller holds the attempt's lock."""
+        if self.branch.level.attempt.lease.is_recorded:
+            self.branch.follow((Predecessor(tick(), digest(name_prefix + self.name)),))
+
     def is_beyond(self, sequence: int) -> bool:
         """Whether its branch has passed something that was stored later."""
         return sequence < max(self.passed, self.branch.follower.passed_above)
@@ -438,6 +457,7 @@ class Call:
         if self.recorded_as.kind:
             scope = self.branch.enclosing_run() or self.branch.level.prefix + self.branch.scope
             notes = notes._replace(kind=digest(f"{scope} {self.recorded_as.kind}"))
+        notes = notes._replace(after=" ".join(each.name for each in self.predecessors))
         role = Role.READ_ONLY if self.is_read_only else Role.EFFECT
         return notes._replace(inputs=inputs.digest(), role=Role.MODEL_TURN if self.recorded_as.is_model_turn else role)
 

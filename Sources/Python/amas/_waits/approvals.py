@@ -70,6 +70,8 @@ def request(
 
 
 def _granted(call: Call, decision: dict[str, Any]) -> dict[str, Any]:
+    with call.branch.level.attempt.lease.lock:
+        call.precede_later_calls(APPROVAL_PREFIX)
     if "approved_by" not in decision:
         user = None if decision["timed_out"] else decision["rejected_by"]
         raise Rejected(call.name, user, decision["reason"] or "", decision["timed_out"])

@@ -17,8 +17,9 @@ from .tool_calls import PublicTools
 JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds", "conversation")
 OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
 PUBLIC_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
+LIST_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes")
 # The cluster does not get these, so they follow the version of the code.
-LOCAL_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes")
+LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only")
 # An older cluster rejects these fields, so they are sent only if they are switched on.
 NEWER_OPTIONS: tuple[str, ...] = ("conversation", "record_days")
 LONGEST_GRACE_SECONDS: int = 3_600
@@ -27,7 +28,7 @@ MOST_RECORD_DAYS: int = 365
 
 def validate(definition: Mapping[str, object]) -> None:
     """The cluster does not see the definition of a worker whose key may not create agents."""
-    for name in "replay_model_calls", "conversation":
+    for name in "replay_model_calls", "conversation", "gateway_only":
         if not isinstance(value := definition.get(name, False), bool):
             raise TypeError(f"{name} is {value!r}; it must be True or False")
     for name, limit in ("cancel_grace_seconds", LONGEST_GRACE_SECONDS), ("record_days", MOST_RECORD_DAYS):
@@ -37,7 +38,7 @@ def validate(definition: Mapping[str, object]) -> None:
     types = definition.get("child_task_types", [])
     if not isinstance(types, list | tuple) or not all(isinstance(name, str) for name in types):
         raise TypeError(f"child_task_types is {types!r}; it must be a list of task types")
-    for option in LOCAL_OPTIONS:
+    for option in LIST_OPTIONS:
         tools = definition.get(option, [])
         if not isinstance(tools, list | tuple) or not all(isinstance(name, str) for name in tools):
             noun = "node" if option == "read_only_nodes" else "tool"
@@ -88,6 +89,8 @@ def with_local_options(
         context._public_tools = tools
         context._read_only_tools = frozenset(definition.get("read_only_tools", ()))
         context._read_only_nodes = frozenset(definition.get("read_only_nodes", ()))
+        if context._backtest:
+            context._backtest.is_gateway_only = definition.get("gateway_only", False)
         return function(context)
 
     return agent

@@ -13,6 +13,7 @@ from .._checkpoints.divergence import ADVICE, Diverged
 from .._digests.fingerprint import Opaque
 from .._replay.current import Inside, current_branch, is_on_event_loop
 from .._replay.entry import Entry
+from .._replay.predecessors import merged
 from .._replay.tree import RUN_TRACK, Branch, is_compensating
 from .._values.encoding import clean
 from ..checkpoint import AS_CALLED, FrameworkCheckpoint, RecordedAs, RetryPolicy
@@ -227,13 +228,17 @@ class Run:
     def part(self, title: str) -> Iterator[str]:
         """Yields a name for a checkpoint or a request, inside a branch that only this name identifies."""
         level = self.branch.level
+        caller = attempt_of(self.branch).branch()
         with level.attempt.lease.lock:
             number = self._counts[title] = self._counts.get(title, 0) + 1
             name = f"{self.name} {title}" + (f" ({number})" if number > 1 else "")
             path = f".{digest(name)}"
             branch = level.branches[path] = Branch(level, self.branch, path, path)
             branch.is_block = True
-        branch.is_compensating = is_compensating(attempt_of(self.branch).branch())
+            # A part that has returned since the framework started this task or thread was parallel to this one.
+            earlier = (each for each in self.branch.predecessors if each.returned < caller.started)
+            branch.predecessors = merged(caller.predecessors, earlier)
+        branch.is_compensating = is_compensating(caller)
         try:
             with Inside(branch):
                 yield name
@@ -242,6 +247,8 @@ class Run:
             raise
         finally:
             branch.is_finished = True
+            with level.attempt.lease.lock:
+                caller.follow(branch.predecessors)
 
     async def step(
         self, title: str, function: Callable[[], Awaitable[object]], recorded_as: RecordedAs = AS_CALLED
