@@ -6,6 +6,7 @@ import { type Json, stringify } from "../values/json.ts";
 import { clean, digestOfValue } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
 import { BacktestOrder } from "./backtest-order.ts";
+import { Swaps } from "./backtest-swaps.ts";
 import { type Content, deliveryOf, type Operation } from "./calls.ts";
 import type { Entry } from "./history.ts";
 import { Step } from "./steps.ts";
@@ -19,6 +20,9 @@ const REMEDY = "Give it the option input or key, so that a backtest can compare 
 export class Backtest {
   readonly order: BacktestOrder;
   readonly #attempt: Attempt;
+  /** The agent declares that no checkpoint calls a provider directly. */
+  readonly #isGatewayOnly: boolean;
+  readonly #swaps: Swaps;
   readonly #used = new Set<Entry>();
   /** The recorded checkpoint that a read-only call stands for. */
   readonly #counterparts = new Map<Call, Entry>();
@@ -26,13 +30,17 @@ export class Backtest {
   readonly #changed = new Set<Level>();
   readonly #differences: object[] = [];
   readonly #hidden: string[] = [];
+  /** The checkpoints whose functions have not run. */
+  readonly #reused: string[] = [];
   /** The records that were used without a comparison of their arguments. */
   readonly #uncompared: Entry[] = [];
   /** False for a client that bypasses `ctx.fetch`, whose responses may change unnoticed. */
   #seesModelCalls = false;
 
-  constructor(attempt: Attempt) {
+  constructor(attempt: Attempt, isGatewayOnly = false) {
     this.#attempt = attempt;
+    this.#isGatewayOnly = isGatewayOnly;
+    this.#swaps = new Swaps(attempt.history);
     this.order = new BacktestOrder(attempt, (level) => this.#required(this.#recordedPrefix(level)));
   }
 
@@ -52,10 +60,13 @@ export class Backtest {
       return this.order.hold(call);
     }
     if (step?.options.readOnly && (!entry || this.#hadCalledModel(entry))) {
+      this.#swaps.add(call, undefined, true);
       return this.#run(call, step, entry ?? namesake);
     }
     if (!entry) throw this.#divergence(call, operation, namesake);
     if (this.#hadCalledModel(entry)) this.#hidden.push(entry.name);
+    if (step) this.#reused.push(entry.name);
+    this.#swaps.add(call, entry, Boolean(step?.options.readOnly));
     this.#deliver(call, operation, await this.#contentOf(entry), entry);
   }
 
@@ -69,7 +80,9 @@ export class Backtest {
       message: isFirstCause ? `"${doubtful[0]}" may have got other arguments. ${REMEDY}` : undefined,
       calls: this.#differences.slice(0, MOST_REPORTED),
       hidden: [...this.#hidden, ...doubtful].slice(0, MOST_REPORTED),
+      untested: this.#isGatewayOnly ? [] : this.#reused.slice(0, MOST_REPORTED),
       skipped: hasReturned ? this.#skipped("").slice(0, MOST_REPORTED) : [],
+      swapped: this.#swaps.first,
     };
   }
 

@@ -24,6 +24,8 @@ export interface AgentOptions {
   replayModelCalls?: boolean;
   /** How long its completed tasks can be backtested. */
   recordDays?: number;
+  /** Every model call uses `ctx.baseUrl`. Without it, a checkpoint that a backtest does not run may hide a change. */
+  gatewayOnly?: boolean;
   /** The types of its children, besides the agents of its queue. */
   childTaskTypes?: readonly string[];
   /** How long it may compensate after a cancellation. */
@@ -32,6 +34,7 @@ export interface AgentOptions {
 
 export interface Agent {
   run: Action<unknown>;
+  gatewayOnly?: boolean;
   /** The body of `POST /api/v1/agents`. */
   definition: Record<string, Json>;
 }

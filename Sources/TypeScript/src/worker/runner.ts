@@ -129,7 +129,8 @@ export class Runner {
       const running = places.getStore();
       return running?.attempt === attempt && running.branch.level !== attempt.top;
     };
-    if (lease.job.backtest) attempt.backtest = new Backtest(attempt);
+    const agent = this.#settings.agents.get(lease.job.agent);
+    if (lease.job.backtest) attempt.backtest = new Backtest(attempt, agent?.gatewayOnly);
     attempt.top = attempt.openLevel();
     return {
       branch: attempt.top.root,

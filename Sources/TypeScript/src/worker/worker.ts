@@ -94,8 +94,9 @@ export class Worker {
     if (!AGENT_ID.test(id)) throw new RangeError(`the agent ID "${id}" must be 1 to 64 characters of a-z, 0-9 and _`);
     if (this.settings.agents.has(id)) throw new RangeError(`the agent ${id} is registered twice`);
     if (this.#hasRun) throw new Error(`the agent ${id} must be registered before worker.run()`);
-    const definition = { name: id, ...snakeCased(options), agent_id: id, queue: this.queue };
-    this.settings.agents.set(id, { run, definition });
+    const { gatewayOnly, ...fields } = options;
+    const definition = { name: id, ...snakeCased(fields), agent_id: id, queue: this.queue };
+    this.settings.agents.set(id, { run, definition, gatewayOnly });
     return this;
   }
 

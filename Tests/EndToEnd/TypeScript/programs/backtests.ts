@@ -85,10 +85,45 @@ async function chat(ctx) {
   return letter === "n" ? null : tools.pay.execute({ letter }, { toolCallId: ctx.prompt }).then(() => null);
 }
 
+let order = ["charge", "ship"];
+
+async function ordered(ctx) {
+  const tools = durableTools(ctx, { charge: { execute: () => effect(ctx) }, ship: { execute: () => effect(ctx) } });
+  const act = (ctx, name) => ctx.step(name, effect, { input: 0 });
+  const look = (name, action) => ctx.step("look", action, { readOnly: true, input: name });
+  const inSequence = async (action) => {
+    for (const name of order) await action(name);
+  };
+  let mutex = Promise.resolve();
+  const withMutex = async (name) => {
+    await sleep(50 * order.indexOf(name));
+    mutex = mutex.then(() => act(ctx, name));
+    await mutex;
+  };
+  const styles = {
+    sequence: () => inSequence((name) => act(ctx, name).then(() => look(name, () => null))),
+    tools: () => inSequence((name) => tools[name].execute({}, { toolCallId: order.indexOf(name) })),
+    nested: () => inSequence((name) => look(name, (ctx) => act(ctx, name).then(() => ask(ctx, name)))),
+    parallel: () => (order[0] === "charge" ? Promise.all(order.map((name) => act(ctx, name))) : styles.tail()),
+    tail: () => inSequence((name) => act(ctx, name)),
+    mutex: () => Promise.all(order.map(withMutex)),
+  };
+  await styles[ctx.parameters.style]();
+}
+
+/** The second checkpoint stands for a call of a provider that the cluster does not see. */
+async function direct(ctx) {
+  await ctx.step("gateway", (ctx) => ask(ctx, "first"), { readOnly: true });
+  await ctx.step("direct", effect, { input: 0 });
+}
+
 const worker = new Worker("backtests", { logger: null, slots: 64, graceSeconds: 0, leaseSeconds: 60 });
 worker.agent("child", () => null);
-worker.agent("generated", generated, { prompt: "a", recordDays: 1 });
-worker.agent("chat", chat, { prompt: "a", recordDays: 1, conversation: true, replayModelCalls: true });
+worker.agent("generated", generated, { prompt: "a", recordDays: 1, gatewayOnly: true });
+const turnOptions = { conversation: true, replayModelCalls: true };
+worker.agent("chat", chat, { prompt: "a", recordDays: 1, gatewayOnly: true, ...turnOptions });
+worker.agent("ordered", ordered, { prompt: "a", recordDays: 1, replayModelCalls: true });
+worker.agent("direct", direct, { prompt: "a", recordDays: 1 });
 worker.agent("last", () => null);
 const running = worker.run();
 after(() => Promise.all([worker.stop(), running]));
@@ -140,6 +175,35 @@ test("a changed answer decides the outcome by what follows it", async () => {
     outcomesOf(report),
     cases.map((row) => row[2]),
   );
+});
+
+test("swapped effects are a difference, unless they are parallel", async () => {
+  const cases = { sequence: "different", tools: "different", nested: "different", parallel: "same", mutex: "same" };
+  const tasks = await Promise.all(Object.keys(cases).map((style) => client.run("ordered", { style })));
+  assert.equal((await backtest("ordered", tasks)).outcomes.same, tasks.length);
+  order = order.toReversed();
+  const report = await backtest("ordered", tasks);
+  assert.deepEqual(outcomesOf(report), Object.values(cases));
+  assert.match(report.runs[0].first_difference.message, /"ship" before "charge"/);
+});
+
+test("without gatewayOnly, a checkpoint that does not run hides every change", async (t) => {
+  const tasks = [await client.run("direct")];
+  const unchanged = await backtest("direct", tasks);
+  assert.deepEqual([outcomesOf(unchanged), unchanged.spent_usd], [["same"], 0]);
+  const next = new Worker("backtests", { logger: null, graceSeconds: 0, version: "v2" }).agent("direct", direct);
+  const ended = next.run();
+  t.after(() => Promise.all([next.stop(), ended]));
+  const noWorker = (error) => (/no worker/.test(error.message) ? sleep(50) : Promise.reject(error));
+  let report = null;
+  while (!report) report = await backtest("direct", tasks, { version: "v2" }).catch(noWorker);
+  await Promise.all([next.stop(), ended]);
+  for (const { runs } of [report, await backtest("direct", tasks, { prompt: "b" })]) {
+    assert.deepEqual(
+      [runs[0].outcome, /"direct" has not run/.test(runs[0].first_difference.message)],
+      ["hidden", true],
+    );
+  }
 });
 
 test("a task takes a named score", async () => {
