@@ -11,9 +11,11 @@ extension ProcessTests {
     /// A cluster is as old as its oldest node; once none is old there is no way back, and one that tries says so.
     @Test("nodes that do no more than the version before are upgraded in turn: nobody behind the balancer notices")
     func nodesAreUpgradedInTurn() async throws {
-        // No snapshot, so that the old node meets the new version in its log. With a newer snapshot it does not start.
-        let new = ["AMAS_CLUSTER_LOG_ENTRIES": "10000000", "AMAS_CLUSTER_LOG_MEGABYTES": "100000"]
-        let old = new.merging(["AMAS_CLUSTER_COMPAT_VERSION": "\(Self.newest - 1)"]) { $1 }
+        let old = ["AMAS_CLUSTER_COMPAT_VERSION": "\(Self.newest - 1)"]
+        let new: [String: String] = [:]
+        // The downgraded node must meet the new version in its log; with a newer snapshot it does not start. All other
+        // runs take snapshots, because each restart would otherwise replay the whole history while the load adds to it.
+        let withoutSnapshots = ["AMAS_CLUSTER_LOG_ENTRIES": "10000000", "AMAS_CLUSTER_LOG_MEGABYTES": "100000"]
         try await ClusterProcesses.run(environment: old) { cluster in
             let load = Load(cluster)
             try await load.run(throughBalancer: 3, toEachNode: 0, paceMilliseconds: 60) {
@@ -24,7 +26,7 @@ extension ProcessTests {
                     try await cluster.restart(name, as: next, under: load)
                     #expect(try await cluster.machineVersion() == version)
                 }
-                try await cluster.restart(names[2], as: new, under: load)
+                try await cluster.restart(names[2], as: withoutSnapshots, under: load)
                 try await until("the gate opens") { try await cluster.machineVersion() == Self.newest }
                 try await cluster.stop(names[2])
                 try await cluster.start(names[2], environment: old)
