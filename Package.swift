@@ -126,7 +126,7 @@ let consensus: [Target] = [
         imports: [
             "Clocks", "Raft", "WriteAheadLog", "CPlatform", logging, .product(name: "NIOSSL", package: "swift-nio-ssl"),
             .product(name: "NIOTLS", package: "swift-nio"),
-        ] + nio),
+        ] + nio, also: alwaysOptimized),
 ]
 
 let services: [Target] = [
