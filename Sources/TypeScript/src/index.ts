@@ -10,6 +10,7 @@ export {
   RetryLater,
   Unavailable,
 } from "./errors.ts";
+export type { BranchOptions } from "./replay/branches.ts";
 export type { Key } from "./replay/names.ts";
 export type { RetryPolicy, StepOptions } from "./replay/steps.ts";
 export type { Task, TaskFields } from "./values/task.ts";

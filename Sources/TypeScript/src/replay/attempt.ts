@@ -152,7 +152,7 @@ export class Attempt {
 
   #suspendIfIdle(since: number): void {
     if (!this.hasCall(({ state }) => state === "parked")) return;
-    const parked = [...this.calls].filter((call) => call.state === "parked" && !call.isPaused);
+    const parked = [...this.calls].filter((call) => call.state === "parked");
     if (parked.length === 0 || this.requests > 0 || this.hasCall((call) => call.state === "held" || call.isRunning)) {
       this.watchForIdleness(this.lease.elapsed, REVIEW_MILLISECONDS);
       return;

@@ -1,13 +1,18 @@
 /** `ctx.branch` and `ctx.patched`. */
 
 import type { Attempt } from "./attempt.ts";
-import { guarded, isCancellation, moveOn, store } from "./calls.ts";
-import { Cause, consumersOf, currentCause, originOfCall, restartCount } from "./causes.ts";
+import { guarded, isCancellation, store } from "./calls.ts";
+import { Cause, currentCause, inNewStrand, isIgnored, originOfCall, restartCount } from "./causes.ts";
+import { Member, moveOn } from "./members.ts";
 import { type Key, labelOf } from "./names.ts";
-import { watchRaces } from "./races.ts";
 import { Branch, type Call, type Level, type Outcome } from "./tree.ts";
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
+
+export interface BranchOptions {
+  /** Its waits for a message stay open while the code that has started it goes on. */
+  background?: boolean;
+}
 
 /** Runs the code of a branch or a level, and then gives up its waits for a message. */
 export async function runBody(attempt: Attempt, branch: Branch, body: Body): Promise<Outcome> {
@@ -17,12 +22,12 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
   } catch (error) {
     outcome = { error };
   }
-  if (branch.receivers.size === 0) return outcome;
+  if (branch.members.size === 0) return outcome;
   const { id, latest } = branch.level;
   const run = new Cause(id, (currentCause(id) ?? latest).position, "");
   try {
     // After a failure a wait stays pending, so that the next attempt keeps its deadline.
-    moveOn(branch, { awaited: undefined, run }, "value" in outcome);
+    moveOn(branch, run, "value" in outcome);
   } catch (error) {
     attempt.fail(error);
   }
@@ -37,20 +42,17 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
 export async function awaitUnawaited(attempt: Attempt, level: Level, outcome: Outcome): Promise<Outcome | undefined> {
   if (level.callCount === 0 || "error" in outcome) return outcome;
   const { position } = currentCause(level.id) ?? level.latest;
+  const hasLost = ({ member }: Branch): boolean =>
+    member?.owner.level === level && member.isLeftBehind && member.position < position;
   const isUnawaited = (call: Call): boolean =>
     call.branch.level === level &&
     !call.abandon &&
-    (level.root.isInLoser || !call.branch.isInLoser) &&
+    !call.branch.lineage.some(hasLost) &&
     (call.position >= position || isIgnored(call.promise));
   await attempt.settle(() => !attempt.ending && attempt.hasCall(isUnawaited));
   if (attempt.ending && attempt.hasCall(isUnawaited)) return undefined;
   for (const [promise, error] of level.rejections) if (isIgnored(promise)) return { error };
   return outcome;
-}
-
-/** The package itself is one consumer. */
-function isIgnored(promise: Promise<unknown>): boolean {
-  return consumersOf(promise) === 1;
 }
 
 export function runBranch<Value>(
@@ -59,22 +61,24 @@ export function runBranch<Value>(
   name: Key,
   body: Body<Value>,
   source: string,
+  options: BranchOptions,
 ): Promise<Value> {
-  let hasLostRace: (() => boolean) | undefined;
+  let member: Member | undefined;
   const promise = guarded(attempt, parent, () => {
     const { level, message } = parent;
     const origin = originOfCall(level.latest);
-    moveOn(parent, origin);
+    moveOn(parent, origin.run);
     const use = parent.branchNames.next(labelOf(name), undefined, origin);
-    const branch = new Branch(level, parent, `${use.name}:`);
+    if (!options.background) member = new Member(parent, origin.run);
+    const branch = new Branch(level, parent, `${use.name}:`, member);
     if (parent.cancelledSources.has(source)) branch.isCompensating = false;
     const isCompensation = branch.isCompensating;
-    branch.hasLostRace = (): boolean => hasLostRace?.() ?? false;
     parent.branches.add(branch);
-    return runBody(attempt, branch, body).then((outcome) => {
+    return inNewStrand(() => runBody(attempt, branch, body)).then((outcome) => {
       const cause = currentCause(level.id);
       use.freeAt = cause?.position ?? 0;
       parent.branches.delete(branch);
+      member?.end();
       parent.isCompensating ||= "error" in outcome && (branch.isCompensating || isCancellation(outcome));
       if (branch.isCompensating && !isCompensation) parent.cancelledSources.add(source);
       if (branch.message !== message) parent.message = branch.message;
@@ -83,7 +87,7 @@ export function runBranch<Value>(
       return outcome.value as Value;
     });
   });
-  hasLostRace = watchRaces(promise);
+  if (member) member.promise = promise;
   return promise;
 }
 

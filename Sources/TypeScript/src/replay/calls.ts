@@ -1,14 +1,15 @@
 /** What all checkpoints and waits have in common: a call gets a name, and is then replayed or run. */
 
-import { Cancelled, NonRetryableError } from "../errors.ts";
+import { Cancelled } from "../errors.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
 import { digest } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
 import type { Thrown } from "./caught-errors.ts";
-import { Cause, INTERNAL, type Origin, originOfCall, withCause } from "./causes.ts";
+import { Cause, INTERNAL, originOfCall, withCause } from "./causes.ts";
 import { type Entry, encodeNotes } from "./history.ts";
-import type { Key } from "./names.ts";
+import { Member, moveOn } from "./members.ts";
+import { type Key, watchOutcome } from "./names.ts";
 import type { Delivery } from "./order.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
 
@@ -29,6 +30,8 @@ export interface Operation {
   arguments?: unknown;
   /** Whether the next call of this name may begin before this one has finished. */
   mayOverlap?: boolean;
+  /** Whether the waits for a message in its function stay open when its branch goes on. */
+  isBackground?: boolean;
   /** Called synchronously, unless the call is replayed. */
   prepare?(call: Call): void;
   /** Stores the outcome of a call that has none, and delivers it. */
@@ -68,30 +71,10 @@ export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => P
   return returned;
 }
 
-/** Gives up the branch's earlier waits for a message, which may have lost a race. */
-export function moveOn(branch: Branch, origin: Origin, isStored = true): void {
-  branch.lastOutcome = undefined;
-  for (const wait of branch.receivers) {
-    if (wait.origin.run === origin.run) continue;
-    branch.receivers.delete(wait);
-    if (origin.run.position > wait.position && origin.run.position < (wait.receivedAt ?? 0)) throw lostMessage(wait);
-    if (wait.state === "finished") continue;
-    const problem = `the wait "${wait.name}" was given up, because its branch has gone on without it`;
-    wait.abandon?.(new NonRetryableError(`${problem}. Run it in its own ctx.branch, or use ctx.select.`), isStored);
-  }
-}
-
-export function lostMessage(wait: Call): NonRetryableError {
-  return new NonRetryableError(
-    `the wait "${wait.name}" has taken a message after losing a race. Use ctx.select or a timeout, ` +
-      "and resume the task from this wait to deliver the message again.",
-  );
-}
-
 function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   const { history } = attempt;
   const origin = originOfCall(branch.level.latest);
-  moveOn(branch, origin);
+  moveOn(branch, origin.run);
   // The name, and so the idempotency key, stays with the call that follows the same message.
   const use = branch.callNames.next(operation.label, operation.key, origin, (name) => {
     const entry = history.get(name);
@@ -101,6 +84,8 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   const call = new Call(branch, use, origin, { version: attempt.version, seconds, message: branch.message });
   if (branch.cancelledSources.has(operation.source ?? "")) call.isCompensating = false;
   if (operation.mayOverlap) use.freeAt = call.position + 1;
+  if (!operation.isBackground) call.member = new Member(branch, origin.run);
+  if (call.member && !operation.mayOverlap) call.member.promise = call.promise;
   // If this attempt does not give the wait up again, it needs a free name.
   call.wasAbandoned = history.get(call.name)?.notes.isAbandoned ?? false;
   if (call.wasAbandoned) call.name += "~";
@@ -128,6 +113,7 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
   const causes = new Set([origin.run.name, ...errors.map(({ delivery }) => delivery?.cause ?? "")]);
   call.notes.after = [...causes].slice(0, MOST_CAUSES).map((name) => name && digest(name));
   operation.prepare?.(call);
+  if (call.state === "finished") return;
   // An error may be about to end the attempt, while a semaphore has already let this call begin.
   if (errors.length > 0) await new Promise(setImmediate);
   if (await admit(attempt, call)) {
@@ -219,6 +205,7 @@ export function deliveryOf(
     const isCancelled = isCancellation(outcome);
     level.latest = new Cause(level.id, level.latest.position + 1, cause, call.isCompensating || isCancelled);
     call.use.freeAt ??= level.latest.position;
+    watchOutcome(call.use, level.latest, (error) => attempt.fail(error));
     branch.message = content.notes.lastMessage ?? branch.message;
     branch.isCompensating ||= isCancelled;
     if (isCancelled && operation.source) branch.cancelledSources.add(operation.source);
@@ -241,6 +228,8 @@ export function drop(attempt: Attempt, call: Call): void {
 export function finish(attempt: Attempt, call: Call): void {
   call.state = "finished";
   call.branch.calls.delete(call);
+  call.member?.end();
+  if (call.abandon) for (const { waits } of call.members) waits.delete(call);
   attempt.calls.delete(call);
   attempt.watchForIdleness();
 }

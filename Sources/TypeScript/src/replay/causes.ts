@@ -4,7 +4,7 @@
  */
 
 import { promiseHooks } from "node:v8";
-import { continued, type Strand } from "./strands.ts";
+import { areParallel, continued, type Strand } from "./strands.ts";
 
 let lastSerial = 0;
 
@@ -21,6 +21,8 @@ export class Cause {
   followsCancellation: boolean;
   /** The unsettled promises that the agent has created since: work outside of checkpoints. */
   openPromises = 0;
+  /** Called when code that has awaited this outcome settles a promise that a parallel chain has created. */
+  onHandover?: (creator: Strand | undefined, createdAt: number) => void;
 
   constructor(level: number, position: number, name: string, followsCancellation = false) {
     this.level = level;
@@ -33,6 +35,7 @@ export class Cause {
   copy(followsCancellation = this.followsCancellation): Cause {
     const copy = new Cause(this.level, this.position, this.name, followsCancellation);
     copy.time = this.time;
+    copy.onHandover = this.onHandover;
     return copy;
   }
 }
@@ -52,6 +55,8 @@ export interface Origin {
 /** What is known of one promise. */
 interface Trace {
   created: Cause;
+  /** The serial number of the newest cause at its creation. */
+  createdAt: number;
   strand: Strand | undefined;
   settled?: Cause;
   isDerived: boolean;
@@ -112,14 +117,20 @@ export function noteCancellation(): void {
   current = current?.copy(true);
 }
 
-export function consumersOf(promise: Traced): number | undefined {
-  return promise[TRACE]?.().consumers;
+/** Whether the agent has not yet awaited a promise that the package has returned. The package is one consumer. */
+export function isIgnored(promise: Traced): boolean {
+  return promise[TRACE]?.().consumers === 1;
 }
 
-/** `derived` is what a combinator such as `Promise.race` has got from a member's `then`. Shows when it has settled. */
-export function watchCombinator(derived: Traced): (() => boolean) | undefined {
-  const result = derived[TRACE]?.().group;
-  return result && ((): boolean => result.settled !== undefined);
+/** No strand of `action` runs beside one outside it. */
+export function inNewStrand<Value>(action: () => Value): Value {
+  const outer = strand;
+  strand = outer && continued(undefined, outer.position);
+  try {
+    return action();
+  } finally {
+    strand = outer;
+  }
 }
 
 /** `latest` is the last outcome of the call's level. */
@@ -143,6 +154,7 @@ function init(promise: Traced, parent: Traced | undefined): void {
   if (!current) return;
   const trace = {
     created: current,
+    createdAt: lastSerial,
     strand,
     isDerived: Boolean(parent),
     consumers: 0,
@@ -159,7 +171,10 @@ function init(promise: Traced, parent: Traced | undefined): void {
 function settled(promise: Traced): void {
   const trace = promise[TRACE]?.();
   if (!trace) return;
-  if (!trace.isDerived && !trace.settled) trace.created.openPromises--;
+  if (!trace.isDerived && !trace.settled) {
+    trace.created.openPromises--;
+    if (current?.onHandover && areParallel(strand, trace.strand)) current.onHandover(trace.strand, trace.createdAt);
+  }
   // `Promise.all` wraps a member that is no promise.
   if (lastUnderived === trace) lastUnderived = trace.group;
   trace.settled = join(current ?? INTERNAL, running?.group === trace ? trace.joined : undefined);

@@ -5,7 +5,7 @@ import { NonRetryableError } from "../errors.ts";
 import { clean, digest } from "../values/text.ts";
 import type { Cause, Origin } from "./causes.ts";
 import type { StoredPath } from "./stored-path.ts";
-import { ranBeside, type Strand } from "./strands.ts";
+import { areParallel, ranBeside, type Strand } from "./strands.ts";
 
 export type Key = string | number | bigint;
 
@@ -21,6 +21,10 @@ export interface Use {
   strand: Strand | undefined;
   /** The position of the outcome that the next use must have awaited. Undefined while none may begin. */
   freeAt?: number;
+  /** The serial numbers of its outcome, and of the one before it under this name. */
+  returnedAt?: number;
+  previousAt: number | undefined;
+  conflict(): NonRetryableError;
 }
 
 /** A user's text as a part of a name. Separators are escaped, so that two calls never get one name. */
@@ -60,12 +64,13 @@ export class Names {
     if (last && key !== undefined) {
       throw new NonRetryableError(`"${base}" is used twice in one attempt; give each call its own key`);
     }
-    if (last && !follows(origin, last, this.#path.ahead.size > 0)) {
-      throw new NonRetryableError(
+    const conflict = (): NonRetryableError =>
+      new NonRetryableError(
         `"${base}" is used by two parallel chains, so a replay could exchange their values. ${this.#remedy}`,
       );
-    }
-    const use = { name: base, count: last?.count ?? 0, run: origin.run, strand: origin.strand };
+    if (last && !follows(origin, last, this.#path.ahead.size > 0)) throw conflict();
+    const { run, strand } = origin;
+    const use = { name: base, count: last?.count ?? 0, run, strand, previousAt: last?.returnedAt, conflict };
     do {
       use.count++;
       if (use.count > 1) use.name = `${base}#${use.count}`;
@@ -76,6 +81,19 @@ export class Names {
     this.#uses.set(base, use);
     return use;
   }
+}
+
+/**
+ * A queue calls the callbacks of parallel chains one after another, as a loop would. It differs from a loop in that it
+ * hands the outcome to a chain that was already waiting when the name last returned.
+ */
+export function watchOutcome(use: Use, outcome: Cause, fail: (error: Error) => void): void {
+  const { previousAt } = use;
+  use.returnedAt = outcome.serial;
+  if (previousAt === undefined) return;
+  outcome.onHandover = (creator, createdAt): void => {
+    if (createdAt < previousAt && areParallel(use.strand, creator)) fail(use.conflict());
+  };
 }
 
 /** Whether every replay makes the call after the earlier use. */

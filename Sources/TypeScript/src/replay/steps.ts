@@ -7,7 +7,7 @@ import { causesOf } from "../values/stored-errors.ts";
 import { clean, digestOfValue, uuidOf } from "../values/text.ts";
 import { fromTyped, toTyped } from "../values/typed.ts";
 import type { Attempt } from "./attempt.ts";
-import { awaitUnawaited, type Body, runBody } from "./branches.ts";
+import { awaitUnawaited, type Body, type BranchOptions, runBody } from "./branches.ts";
 import * as calls from "./calls.ts";
 import { withCause } from "./causes.ts";
 import type { Key } from "./names.ts";
@@ -29,7 +29,7 @@ export interface RetryPolicy {
   on?: (error: Json) => boolean;
 }
 
-export interface StepOptions {
+export interface StepOptions extends BranchOptions {
   /** With the name, the whole identity of the call. It must be the same in every attempt. */
   key?: Key;
   retry?: RetryPolicy;
@@ -71,6 +71,10 @@ export class Step implements calls.Operation {
 
   get arguments(): unknown {
     return this.options.input;
+  }
+
+  get isBackground(): boolean | undefined {
+    return this.options.background;
   }
 
   outcomeOf({ value, notes }: calls.Content): Outcome {

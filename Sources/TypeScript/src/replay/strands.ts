@@ -16,15 +16,20 @@ export function continued(parent: Strand | undefined, position: number): Strand 
   return { parent, depth: parent.depth + 1, position };
 }
 
-/** Whether `own` had run beside `other` before it awaited the outcome at `position`. False if that is unknown. */
-export function ranBeside(own: Strand | undefined, other: Strand | undefined, position: number): boolean {
-  let first = own;
-  while (first && first.position >= position) first = first.parent;
-  const start = first;
+/** Whether neither strand continues the other. False if that is unknown. */
+export function areParallel(one: Strand | undefined, other: Strand | undefined): boolean {
+  let first = one;
   let second = other;
   while (first && second && first !== second) {
     if (first.depth > second.depth) first = first.parent;
     else second = second.parent;
   }
-  return first !== undefined && first === second && first !== start && first !== other;
+  return first !== undefined && first === second && first !== one && first !== other;
+}
+
+/** Whether `own` had run beside `other` before it awaited the outcome at `position`. */
+export function ranBeside(own: Strand | undefined, other: Strand | undefined, position: number): boolean {
+  let earlier = own;
+  while (earlier && earlier.position >= position) earlier = earlier.parent;
+  return areParallel(earlier, other);
 }

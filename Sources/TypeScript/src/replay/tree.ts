@@ -2,6 +2,7 @@
 
 import { Cause, type Origin } from "./causes.ts";
 import type { Entry, Notes } from "./history.ts";
+import type { Member } from "./members.ts";
 import { Names, type Use } from "./names.ts";
 import { Order, type Surroundings } from "./order.ts";
 import type { StoredPath } from "./stored-path.ts";
@@ -39,7 +40,7 @@ export class Level {
     this.call = call;
     this.latest = new Cause(this.id, 0, "", call?.isCompensating);
     this.order = new Order(path, { ...surroundings, isOpen: () => this.admitsCalls && surroundings.isOpen() });
-    this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "");
+    this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "", call?.member);
     this.part = new Part(outer?.call && outer.part);
     this.isRetried = Boolean(call?.hasRetryPolicy || outer?.isRetried);
   }
@@ -65,8 +66,12 @@ export class Branch {
   /** The unfinished ones. */
   readonly calls = new Set<Call>();
   readonly branches = new Set<Branch>();
-  /** The waits for a message since the branch has last moved on. */
-  readonly receivers = new Set<Call>();
+  /** What it has started and not yet left behind. */
+  readonly members = new Set<Member>();
+  /** What it is to its parent, unless it runs in the background. */
+  readonly member: Member | undefined;
+  /** The synchronous run of code that has made its last call. */
+  lastRun?: Cause;
   /** An outcome that no call has followed yet. */
   lastOutcome?: Cause;
   /** The digest of the last message that the branch has received. */
@@ -78,13 +83,13 @@ export class Branch {
   readonly cancelledSources = new Set<string>();
   /** True once the branch has got `Cancelled`. */
   isCompensating: boolean;
-  hasLostRace?: () => boolean;
 
-  constructor(level: Level, parent: Branch | undefined, prefix: string) {
+  constructor(level: Level, parent: Branch | undefined, prefix: string, member: Member | undefined) {
     const call = parent?.level === level ? undefined : level.call;
     this.level = level;
     this.lineage = [this, ...(parent?.lineage ?? [])];
     this.prefix = prefix;
+    this.member = member;
     this.openedAt = call?.beganAt ?? tick();
     this.callNames = new Names(
       prefix,
@@ -102,8 +107,9 @@ export class Branch {
     return (this.lastOutcome?.openPromises ?? 0) > 0;
   }
 
+  /** Whether an enclosing branch has gone on without it. */
   get isInLoser(): boolean {
-    return this.lineage.some((branch) => branch.hasLostRace?.());
+    return this.lineage.some(({ member }) => member?.isLeftBehind);
   }
 
   /** Whether its code only awaits calls. */
@@ -138,8 +144,8 @@ export class Call {
   wasAbandoned = false;
   /** Only a wait has it. */
   abandon?: (reason: unknown, isStored: boolean) => void;
-  /** The position of its outcome, if it has taken a message in this attempt. */
-  receivedAt?: number;
+  /** What it is to its branch, unless it runs in the background. */
+  member?: Member;
   /** When a delay ends, in the seconds of the lease. Any other call may end at once. */
   dueAt = 0;
 
@@ -156,9 +162,9 @@ export class Call {
     });
   }
 
-  /** A wait in a branch that has lost a race leaves its message in the mailbox. */
-  get isPaused(): boolean {
-    return this.branch.receivers.has(this) && this.branch.isInLoser;
+  /** Its own, and those of the branches and checkpoints around it. */
+  get members(): Member[] {
+    return [this, ...this.branch.lineage].flatMap(({ member }) => member ?? []);
   }
 
   /** Whether its function works, or its outcome is being stored. */

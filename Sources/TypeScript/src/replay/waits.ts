@@ -7,10 +7,11 @@ import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
 import * as calls from "./calls.ts";
+import { lostMessage, noteMessage, watchMessageWait } from "./members.ts";
 import type { Key } from "./names.ts";
 import type { Delivery } from "./order.ts";
 import { Slots } from "./slots.ts";
-import type { Call, Outcome } from "./tree.ts";
+import type { Call, Level, Outcome } from "./tree.ts";
 
 const POLL_SECONDS = 1;
 const DELAY_POLLS = 8;
@@ -97,7 +98,7 @@ export class Wait implements calls.Operation {
     const signal = this.#signal;
     this.#isRegistered = Boolean(call.entry);
     call.abandon = (reason, isStored): void => this.#abandon(call, reason, isStored);
-    if (this.#conditions.topics) call.branch.receivers.add(call);
+    if (this.#conditions.topics) watchMessageWait(call);
     if (!signal) return;
     const abort = (): void => this.#abandon(call, signal.reason, true);
     const stopListening = (): void => signal.removeEventListener("abort", abort);
@@ -114,7 +115,7 @@ export class Wait implements calls.Operation {
       if (isReady) {
         call.state = "active";
         await attempt.host.slots.acquire(attempt);
-        await call.branch.level.order.commitAlone(() => this.#take(call));
+        await this.#inTurn(call.branch.level, () => this.#take(call));
         if (!this.#isWanted(call)) return;
         if (!this.#isRegistered) await this.#write(call, "wait", { take: false });
       }
@@ -127,13 +128,19 @@ export class Wait implements calls.Operation {
     }
   }
 
+  /** A checkpoint around a wait for a message may be in a race too, so the outer levels also react first. */
+  #inTurn({ order, call }: Level, take: () => Promise<Delivery>): Promise<unknown> {
+    if (!call || !this.#conditions.topics) return order.commitAlone(take);
+    return this.#inTurn(call.branch.level, () => order.commitAlone(take).then(() => undefined));
+  }
+
   #isWanted(call: Call): boolean {
     return call.state !== "finished" && !this.#attempt.ending;
   }
 
   #mayHaveLost(call: Call): boolean {
-    if (call.isPaused && !this.#attempt.lease.isCancelling) return true;
-    if (!this.#conditions.topics || !call.branch.isWorking) return false;
+    if (!this.#conditions.topics) return false;
+    if (!call.members.some(({ mayBeInRace, owner }) => mayBeInRace && owner.isWorking)) return false;
     this.#raceEnd ??= this.#attempt.lease.elapsed + RACE_SECONDS;
     return this.#attempt.lease.elapsed < this.#raceEnd;
   }
@@ -160,9 +167,9 @@ export class Wait implements calls.Operation {
     const deliver = calls.stored(this.#attempt, call, this, { value, notes: call.notes });
     if (value.kind !== "message") return deliver;
     return () => {
-      if (this.#abandonLater && !this.#signal?.aborted) throw calls.lostMessage(call);
+      if (this.#abandonLater && !this.#signal?.aborted) throw lostMessage(call);
+      noteMessage(call);
       deliver?.();
-      call.receivedAt = call.branch.level.latest.position;
     };
   }
 

@@ -131,5 +131,5 @@ function isWorking(attempt: Attempt): boolean {
 }
 
 function parkedNames(attempt: Attempt): string[] {
-  return [...attempt.calls].filter((call) => call.state === "parked" && !call.isPaused).map(({ name }) => name);
+  return [...attempt.calls].filter((call) => call.state === "parked").map(({ name }) => name);
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { format } from "node:util";
 import { Cancelled, NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
-import { isPatched, runBranch } from "../replay/branches.ts";
+import { type BranchOptions, isPatched, runBranch } from "../replay/branches.ts";
 import { type Operation, perform } from "../replay/calls.ts";
 import { noteCancellation } from "../replay/causes.ts";
 import { type Key, labelOf } from "../replay/names.ts";
@@ -115,16 +115,21 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     const body = turn ? (branch: Branch): Promise<Value> => turn.watching(() => run(branch)) : run;
     return this.#perform(() => {
       if (typeof action !== "function") throw new NonRetryableError(`ctx.step("${name}", …) needs a function`);
-      operations.checkOptions("ctx.step", options, ["key", "retry", "tool", "readOnly", "input"]);
+      operations.checkOptions("ctx.step", options, ["key", "retry", "tool", "readOnly", "input", "background"]);
       operations.checkOptions("retry", options.retry ?? {}, ["attempts", "backoffSeconds", "maxBackoffSeconds", "on"]);
       return new Step(this.#attempt, labelOf(name), body, options, String(action));
     });
   }
 
   /** Runs one of several parallel chains. Its calls are named `NAME:call`, and are counted by themselves. */
-  branch<Value>(name: Key, action: Action<Value, Parameters>): Promise<Value> {
+  branch<Value>(name: Key, action: Action<Value, Parameters>, options: BranchOptions = {}): Promise<Value> {
+    try {
+      operations.checkOptions("ctx.branch", options, ["background"]);
+    } catch (error) {
+      this.#attempt.fail(error);
+    }
     const body = (branch: Branch): Value | PromiseLike<Value> => enter({ ...this.#place, branch }, action);
-    return runBranch(this.#attempt, branchOf(this.#place), name, body, String(action));
+    return runBranch(this.#attempt, branchOf(this.#place), name, body, String(action), options);
   }
 
   /** A checkpoint that chats show as a tool call: its name, and with `public` its input and result. */

@@ -43,6 +43,8 @@ export function durableTools<Tools extends Record<string, object>>(
         retry: options.retry,
         input: plainInput(input),
         readOnly: options.readOnly?.includes(name),
+        // The SDK starts the tools of a response one after another, and awaits them all.
+        background: true,
       });
     } catch (error) {
       // The SDK gives every error to the model, and goes on.

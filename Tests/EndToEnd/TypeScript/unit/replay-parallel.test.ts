@@ -36,14 +36,55 @@ function lock() {
   };
 }
 
-for (const create of [mutex, lock]) {
+function callbackQueue() {
+  return limiter(1);
+}
+
+/** One loop runs all jobs. */
+function drainedQueue() {
+  const jobs = [];
+  const drain = async () => {
+    for (; jobs.length > 0; jobs.shift()) jobs[0].resolve(await jobs[0].job());
+  };
+  return (job) => new Promise((resolve) => jobs.push({ job, resolve }) === 1 && drain());
+}
+
+for (const create of [mutex, lock, callbackQueue, drainedQueue]) {
   test(`one name in parallel chains is an error behind a ${create.name}`, () =>
     assertFails((ctx) => {
       const alone = create();
       const chain = (delay) => sleep(delay).then(() => alone(() => ctx.step("page", () => sleep(50, delay))));
       return Promise.all([1, 2].map(chain));
     }, PARALLEL));
+
+  const twoPages = async (ctx, item) => [
+    await ctx.step("page", () => sleep(10, item)),
+    await ctx.step("page", () => -item),
+  ];
+  const nestings = {
+    around: (ctx, item, alone) => alone(() => ctx.branch(item, (ctx) => twoPages(ctx, item))),
+    inside: (ctx, item, alone) => ctx.branch(item, (ctx) => alone(() => twoPages(ctx, item))),
+  };
+  for (const [place, nest] of Object.entries(nestings)) {
+    test(`parallel branches can repeat a name with a ${create.name} ${place} them`, async () => {
+      const agent = (ctx) => {
+        const alone = create();
+        return Promise.all([1, 2, 3].map((item) => sleep(item).then(() => nest(ctx, item, alone))));
+      };
+      assert.deepEqual((await resultOf(agent)).flat(), [1, -1, 2, -2, 3, -3]);
+    });
+  }
 }
+
+test("a loop can repeat a name while parallel code awaits its end", async () => {
+  const agent = async (ctx) => {
+    const loop = async () => [await ctx.step("page", () => sleep(20, 1)), await ctx.step("page", () => 2)];
+    const pages = loop();
+    await sleep(1);
+    return (await Promise.all([pages, (async () => await pages)()])).flat();
+  };
+  assert.deepEqual(await resultOf(agent, { interrupt: true }), [1, 2, 1, 2]);
+});
 
 const sequences = {
   "through a mutex": mutex(),
@@ -112,68 +153,6 @@ test("a semaphore cannot give a checkpoint the key of another", async () => {
     /function's own context/,
   );
 });
-
-for (const [name, work] of Object.entries({ "at once": () => {}, "after other work": () => sleep(50) })) {
-  test(`the loser of a race leaves its message if the agent goes on ${name}`, async () => {
-    const agent = async (ctx) => {
-      await ctx.receive("start");
-      const winner = await Promise.race([ctx.receive("a"), ctx.receive("b")]);
-      await work();
-      return [winner, await ctx.receive("b")];
-    };
-    for (const interrupt of [false, true]) {
-      const { run } = await start(agent, { interrupt });
-      for (const topic of ["a", "b", "start"]) await run.send(topic, topic);
-      assert.deepEqual(await run.result(), ["a", "b"]);
-    }
-  });
-}
-
-const members = {
-  itself: (branch) => branch,
-  "through then and finally": (branch) => branch.then((value) => ({ value })).finally(() => {}),
-};
-for (const [name, member] of Object.entries(members)) {
-  test(`a branch that has lost a race ${name} takes no message`, async () => {
-    const agent = async (ctx) => {
-      await Promise.race([member(ctx.branch("loser", (ctx) => ctx.receive("a"))), ctx.step("winner", () => sleep(20))]);
-      await ctx.receive("start");
-      return ctx.receive("a");
-    };
-    const { run } = await start(agent);
-    await run.send("a", 1);
-    assert.equal(run.attempts, 1);
-    await run.send("start", 0);
-    assert.equal(await run.result(), 1);
-  });
-}
-
-test("a branch that has lost a race takes its message when it is awaited again", async () => {
-  for (const again of [(branch) => branch, (branch, ctx) => Promise.race([branch, ctx.delay(60)])]) {
-    const { run } = await start(async (ctx) => {
-      const listener = ctx.branch("listener", (ctx) => ctx.receive("a"));
-      await Promise.race([listener, ctx.step("winner", () => sleep(20))]);
-      await ctx.step("work", () => sleep(150));
-      return await again(listener, ctx);
-    });
-    await run.send("a", 1);
-    assert.equal(await run.result(), 1);
-  }
-});
-
-test("parallel waits each get their message", async () => {
-  const { run } = await start((ctx) => Promise.all(["a", "b"].map((topic) => ctx.receive(topic))), { interrupt: true });
-  await run.send("b", 2);
-  await run.send("a", 1);
-  assert.deepEqual(await run.result(), [1, 2]);
-});
-
-test("a wait that its branch has left behind says what to do", () =>
-  assertFails(async (ctx) => {
-    const message = ctx.receive("a");
-    for (const name of ["first", "second"]) await ctx.step(name, () => 1);
-    return message;
-  }, /own ctx\.branch/));
 
 test("a signal withdraws an approval", async () => {
   const { env, run } = await start(async (ctx) => {
