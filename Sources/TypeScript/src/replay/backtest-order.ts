@@ -11,7 +11,9 @@ import type { Call, Level } from "./tree.ts";
 const TICK_MILLISECONDS = 10;
 /** How long a run may make no call before an earlier record counts as skipped. */
 const SKIP_TICKS = 200;
-/** The same before a call that had lost a race counts as needed: if the run only waits, and if it works. */
+/** How long a call without a record waits for its branch to lose a race. */
+const RACE_TICKS = 10;
+/** How long a run may make no call before one that has lost a race counts as needed: if the run only waits, and if it works. */
 const BLOCKED_TICKS = 500;
 const WORKING_TICKS = 6_000;
 
@@ -28,6 +30,8 @@ export class BacktestOrder {
   readonly #ahead = new Map<Level, Set<Entry>>();
   readonly #ready: Ready[] = [];
   readonly #held: Call[] = [];
+  /** The calls for which `isNeeded` has not returned true. */
+  readonly #doubted = new Set<Call>();
   #idleTicks = 0;
   /** A loop that has lost a call must not wait for it in every round. */
   #hasSkipped = false;
@@ -48,6 +52,30 @@ export class BacktestOrder {
   hold(call: Call): void {
     this.#held.push(call);
     this.#idleTicks = 0;
+  }
+
+  /**
+   * A call in a branch may lack a record because the branch had lost a race, and its level had ended. Returns false if
+   * that happens again.
+   */
+  async isNeeded(call: Call): Promise<boolean> {
+    const mayHaveLost = (): boolean =>
+      call.branch.lineage.some(({ member }) => member && (member.isLeftBehind || member.mayHaveLost));
+    this.#doubted.add(call);
+    for (let ticks = 0; !this.#attempt.ending && call.state !== "finished"; ticks++) {
+      if (ticks >= RACE_TICKS && (!mayHaveLost() || this.#isStuck)) {
+        this.#doubted.delete(call);
+        this.#idleTicks = 0;
+        return true;
+      }
+      await sleep(TICK_MILLISECONDS);
+    }
+    return false;
+  }
+
+  /** The calls without a record that the run has ended without. */
+  get unneeded(): Call[] {
+    return [...this.#doubted];
   }
 
   /** Lets the losers of races reach their records, after the level's function has returned. */
@@ -74,11 +102,15 @@ export class BacktestOrder {
       await sleep(TICK_MILLISECONDS);
       if (attempt.requests === 0) this.#idleTicks++;
       const needed = this.#held.find((call) => attempt.calls.has(call));
-      const limit = attempt.top?.root.isBlocked ? BLOCKED_TICKS : WORKING_TICKS;
-      if (needed && this.#idleTicks > limit && !attempt.hasCall((call) => call.isRunning)) {
+      if (needed && this.#isStuck && !attempt.hasCall((call) => this.#doubted.has(call))) {
         throw new Diverged(`the run waits for "${needed.name}", which has no recorded outcome`);
       }
     }
+  }
+
+  get #isStuck(): boolean {
+    const limit = this.#attempt.top?.root.isBlocked ? BLOCKED_TICKS : WORKING_TICKS;
+    return this.#idleTicks > limit && !this.#attempt.hasCall((call) => call.isRunning);
   }
 
   #deliverNext(): boolean {

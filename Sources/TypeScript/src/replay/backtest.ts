@@ -55,9 +55,13 @@ export class Backtest {
     const entry = step && step.key === undefined ? this.#matchByInput(call, step, namesake) : namesake;
     if (entry) this.#used.add(entry);
     // It had lost a race, and so it never returns.
-    if (entry?.pending || (!entry && (call.wasAbandoned || call.branch.isInLoser))) {
+    if (entry?.pending || (!entry && call.wasAbandoned)) {
       operation.prepare?.(call);
       return this.order.hold(call);
+    }
+    if (!entry && !namesake && call.branch.lineage.some(({ member }) => member)) {
+      operation.prepare?.(call);
+      if (call.state === "finished" || !(await this.order.isNeeded(call))) return;
     }
     if (step?.options.readOnly && (!entry || this.#hadCalledModel(entry))) {
       this.#swaps.add(call, undefined, true);
@@ -75,11 +79,15 @@ export class Backtest {
     const doubtful = this.#uncompared
       .filter(({ notes }) => notes.version !== this.#attempt.version || !this.#seesModelCalls)
       .map(({ name }) => name);
-    const isFirstCause = this.#hidden.length === 0 && doubtful.length > 0;
+    const unneeded = this.order.unneeded.map(({ name }) => name);
+    const causes = [
+      ...doubtful.map((name) => `"${name}" may have got other arguments. ${REMEDY}`),
+      ...unneeded.map((name) => `"${name}" has no record, and the run has ended without it`),
+    ];
     return {
-      message: isFirstCause ? `"${doubtful[0]}" may have got other arguments. ${REMEDY}` : undefined,
+      message: this.#hidden.length === 0 ? causes[0] : undefined,
       calls: this.#differences.slice(0, MOST_REPORTED),
-      hidden: [...this.#hidden, ...doubtful].slice(0, MOST_REPORTED),
+      hidden: [...this.#hidden, ...doubtful, ...unneeded].slice(0, MOST_REPORTED),
       untested: this.#isGatewayOnly ? [] : this.#reused.slice(0, MOST_REPORTED),
       skipped: hasReturned ? this.#skipped("").slice(0, MOST_REPORTED) : [],
       swapped: this.#swaps.first,

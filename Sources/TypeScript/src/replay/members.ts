@@ -32,6 +32,11 @@ export class Member {
     return !this.promise || !isIgnored(this.promise);
   }
 
+  /** Whether its owner works on after an outcome, which may have won a race against it. */
+  get mayHaveLost(): boolean {
+    return this.mayBeInRace && this.owner.isWorking;
+  }
+
   end(): void {
     if (!this.received) this.owner.members.delete(this);
   }

@@ -107,11 +107,6 @@ export class Branch {
     return (this.lastOutcome?.openPromises ?? 0) > 0;
   }
 
-  /** Whether an enclosing branch has gone on without it. */
-  get isInLoser(): boolean {
-    return this.lineage.some(({ member }) => member?.isLeftBehind);
-  }
-
   /** Whether its code only awaits calls. */
   get isBlocked(): boolean {
     if (this.isWorking || this.calls.size + this.branches.size === 0) return false;

@@ -139,8 +139,7 @@ export class Wait implements calls.Operation {
   }
 
   #mayHaveLost(call: Call): boolean {
-    if (!this.#conditions.topics) return false;
-    if (!call.members.some(({ mayBeInRace, owner }) => mayBeInRace && owner.isWorking)) return false;
+    if (!this.#conditions.topics || !call.members.some(({ mayHaveLost }) => mayHaveLost)) return false;
     this.#raceEnd ??= this.#attempt.lease.elapsed + RACE_SECONDS;
     return this.#attempt.lease.elapsed < this.#raceEnd;
   }

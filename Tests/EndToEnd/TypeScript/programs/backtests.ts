@@ -111,6 +111,18 @@ async function ordered(ctx) {
   await styles[ctx.parameters.style]();
 }
 
+/** With another prompt, a branch that the agent has left behind makes a new call. */
+async function behind(ctx) {
+  const { readOnly, isAwaited } = ctx.parameters;
+  const branch = ctx.branch("behind", async (ctx) => {
+    await sleep(50);
+    if (ctx.prompt !== "a") await ctx.step("new", readOnly ? () => null : effect, { readOnly });
+  });
+  await Promise.race([branch, ctx.delay(0)]);
+  await ctx.step("model", (ctx) => sleep(100).then(() => ask(ctx, "last")), { readOnly: true });
+  if (isAwaited) await branch;
+}
+
 /** The second checkpoint stands for a call of a provider that the cluster does not see. */
 async function direct(ctx) {
   await ctx.step("gateway", (ctx) => ask(ctx, "first"), { readOnly: true });
@@ -124,6 +136,7 @@ const turnOptions = { conversation: true, replayModelCalls: true };
 worker.agent("chat", chat, { prompt: "a", recordDays: 1, gatewayOnly: true, ...turnOptions });
 worker.agent("ordered", ordered, { prompt: "a", recordDays: 1, replayModelCalls: true });
 worker.agent("direct", direct, { prompt: "a", recordDays: 1 });
+worker.agent("behind", behind, { prompt: "a", recordDays: 1, gatewayOnly: true });
 worker.agent("last", () => null);
 const running = worker.run();
 after(() => Promise.all([worker.stop(), running]));
@@ -185,6 +198,14 @@ test("swapped effects are a difference, unless they are parallel", async () => {
   const report = await backtest("ordered", tasks);
   assert.deepEqual(outcomesOf(report), Object.values(cases));
   assert.match(report.runs[0].first_difference.message, /"ship" before "charge"/);
+});
+
+test("a new call in a branch that was left behind is not overlooked", async () => {
+  const cases = [{}, { isAwaited: true }, { isAwaited: true, readOnly: true }];
+  const tasks = await Promise.all(cases.map((parameters) => client.run("behind", parameters)));
+  const report = await backtest("behind", tasks, { prompt: "again" });
+  assert.deepEqual(outcomesOf(report), ["hidden", "diverged", "same"]);
+  assert.match(report.runs[0].first_difference.message, /"behind:new" has no record/);
 });
 
 test("without gatewayOnly, a checkpoint that does not run hides every change", async (t) => {
