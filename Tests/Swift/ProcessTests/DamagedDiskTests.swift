@@ -10,7 +10,7 @@ extension ProcessTests {
     func diskIsDamaged() async throws {
         try await ClusterProcesses.run { cluster in
             let load = Load(cluster)
-            try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: 60) {
+            try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: Load.pace) {
                 try await load.goOn()
                 let victim = try await cluster.leader()
                 try await cluster.kill(victim, "KILL")

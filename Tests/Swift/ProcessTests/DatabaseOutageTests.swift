@@ -41,7 +41,7 @@ extension ProcessTests {
             let load = Load(cluster)
             let follower = EventFollower(cluster, ports: [cluster.balancerPort])
             try await follower.follow {
-                try await load.run(throughBalancer: 6, toEachNode: 0, paceMilliseconds: 60) {
+                try await load.run(throughBalancer: 6, toEachNode: 0, paceMilliseconds: Load.pace) {
                     try await until("tasks") { load.acceptedCount >= 50 }
                     try await cluster.killDatabase()
                     let before = load.acceptedCount

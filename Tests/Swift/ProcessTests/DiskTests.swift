@@ -13,7 +13,7 @@ extension ProcessTests {
     func diskStandsStill() async throws {
         try await ClusterProcesses.run { cluster in
             let load = Load(cluster)
-            try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: 60) {
+            try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: Load.pace) {
                 try await load.goOn()
                 let leader = try await cluster.leader()
                 let port = cluster.port(of: leader)
@@ -46,7 +46,7 @@ extension ProcessTests {
     func diskIsFull() async throws {
         try await ClusterProcesses.run { cluster in
             let load = Load(cluster)
-            try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: 60) {
+            try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: Load.pace) {
                 try await load.goOn()
                 let victim = try #require(cluster.nodes.last)
                 try await cluster.stop(victim.name)

@@ -13,7 +13,7 @@ extension ProcessTests {
             let balanced = EventFollower(cluster, ports: [cluster.balancerPort])
             try await loser.follow {
                 try await balanced.follow {
-                    try await load.run(throughBalancer: 4, toEachNode: 1, paceMilliseconds: 60) {
+                    try await load.run(throughBalancer: 4, toEachNode: 1, paceMilliseconds: Load.pace) {
                         for death in 1...3 {
                             try await until("more tasks") { load.acceptedCount >= death * 125 }
                             let leader = try await cluster.leader()
@@ -46,7 +46,7 @@ extension ProcessTests {
             let load = Load(cluster)
             let follower = EventFollower(cluster, ports: [cluster.balancerPort])
             try await follower.follow {
-                try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: 30) {
+                try await load.run(throughBalancer: 4, toEachNode: 0, paceMilliseconds: Load.pace / 2) {
                     for round in 1...4 {
                         try await until("more tasks") { load.acceptedCount >= round * 40 }
                         // Every node in turn, whoever leads.

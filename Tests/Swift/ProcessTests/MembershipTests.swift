@@ -10,7 +10,7 @@ extension ProcessTests {
     func membersChange() async throws {
         try await ClusterProcesses.run { cluster in
             let load = Load(cluster)
-            try await load.run(throughBalancer: 3, toEachNode: 0, paceMilliseconds: 60) {
+            try await load.run(throughBalancer: 3, toEachNode: 0, paceMilliseconds: Load.pace) {
                 func work() async throws {
                     let before = load.acceptedCount
                     try await until("more tasks") { load.acceptedCount >= before + 60 }

@@ -17,7 +17,7 @@ extension ProcessTests {
                     // Whoever leads first is stopped first: then leadership is handed over at least once.
                     let first = try await cluster.leader()
                     let order = [first] + cluster.nodes.map(\.name).filter { $0 != first }
-                    try await load.run(throughBalancer: 3, withoutKey: 3, toEachNode: 0, paceMilliseconds: 60) {
+                    try await load.run(throughBalancer: 3, withoutKey: 3, toEachNode: 0, paceMilliseconds: Load.pace) {
                         for node in order {
                             let before = load.acceptedCount
                             try await until("more tasks") { load.acceptedCount >= before + 60 }

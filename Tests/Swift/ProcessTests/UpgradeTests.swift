@@ -18,7 +18,7 @@ extension ProcessTests {
         let withoutSnapshots = ["AMAS_CLUSTER_LOG_ENTRIES": "10000000", "AMAS_CLUSTER_LOG_MEGABYTES": "100000"]
         try await ClusterProcesses.run(environment: old) { cluster in
             let load = Load(cluster)
-            try await load.run(throughBalancer: 3, toEachNode: 0, paceMilliseconds: 60) {
+            try await load.run(throughBalancer: 3, toEachNode: 0, paceMilliseconds: Load.pace) {
                 let names = cluster.nodes.map(\.name)
                 let version = try await cluster.machineVersion()
                 // Until the last one can, everybody can go back.

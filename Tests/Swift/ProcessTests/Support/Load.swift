@@ -2,6 +2,7 @@ import AgentRuntime
 import JSON
 import LoopbackClient
 import Synchronization
+import TestSupport
 
 /// Clients that submit tasks, each with one request outstanding, and note what became of every request.
 final class Load: Sendable {
@@ -31,6 +32,9 @@ final class Load: Sendable {
         self.cluster = cluster
         self.body = body
     }
+
+    /// The usual milliseconds between a client's requests. At full size, a few clients saturate debug builds on two cores.
+    static let pace = TestSize.isFull ? 60 : 180
 
     /// A task of a few milliseconds.
     static let small: @Sendable (Int) -> String = { number in
