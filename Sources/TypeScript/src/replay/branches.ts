@@ -1,16 +1,16 @@
 /** `ctx.branch` and `ctx.patched`. */
 
 import type { Attempt } from "./attempt.ts";
-import { guarded, isCancellation, store } from "./calls.ts";
-import { Cause, currentCause, inNewStrand, isIgnored, originOfCall, restartCount } from "./causes.ts";
-import { Member, moveOn } from "./members.ts";
+import { guarded, isCancellation, store, warnOfNextItem } from "./calls.ts";
+import { currentCause, inNewStrand, isIgnored, originOfCall, restartCount } from "./causes.ts";
+import { endBranch, Member } from "./members.ts";
 import { type Key, labelOf } from "./names.ts";
 import { Branch, type Call, type Level, type Outcome } from "./tree.ts";
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
 
 export interface BranchOptions {
-  /** Its waits for a message stay open while the code that has started it goes on. */
+  /** Its waits for a message stay open until the branch that has started it ends. */
   background?: boolean;
 }
 
@@ -22,12 +22,10 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
   } catch (error) {
     outcome = { error };
   }
-  if (branch.members.size === 0) return outcome;
   const { id, latest } = branch.level;
-  const run = new Cause(id, (currentCause(id) ?? latest).position, "");
   try {
     // After a failure a wait stays pending, so that the next attempt keeps its deadline.
-    moveOn(branch, run, "value" in outcome);
+    endBranch(branch, currentCause(id) ?? latest, "value" in outcome);
   } catch (error) {
     attempt.fail(error);
   }
@@ -43,7 +41,7 @@ export async function awaitUnawaited(attempt: Attempt, level: Level, outcome: Ou
   if (level.callCount === 0 || "error" in outcome) return outcome;
   const { position } = currentCause(level.id) ?? level.latest;
   const hasLost = ({ member }: Branch): boolean =>
-    member?.owner.level === level && member.isLeftBehind && member.position < position;
+    member?.owner.level === level && member.isLeftBehind && !isIgnored(member.promise) && member.position < position;
   const isUnawaited = (call: Call): boolean =>
     call.branch.level === level &&
     !call.abandon &&
@@ -64,27 +62,32 @@ export function runBranch<Value>(
   options: BranchOptions,
 ): Promise<Value> {
   let member: Member | undefined;
-  const promise = guarded(attempt, parent, () => {
+  const promise: Promise<Value> = guarded(attempt, parent, () => {
     const { level, message } = parent;
     const origin = originOfCall(level.latest);
-    moveOn(parent, origin.run);
+    const started = new Member(parent, origin, options.background);
+    member = started;
     const use = parent.branchNames.next(labelOf(name), undefined, origin);
-    if (!options.background) member = new Member(parent, origin.run);
-    const branch = new Branch(level, parent, `${use.name}:`, member);
-    if (parent.cancelledSources.has(source)) branch.isCompensating = false;
-    const isCompensation = branch.isCompensating;
+    const branch = new Branch(level, parent, `${use.name}:`, started);
+    if (parent.isNextItem(source, branch.isCompensating)) {
+      branch.isCompensating = false;
+      warnOfNextItem(attempt, use.name);
+    }
     parent.branches.add(branch);
     return inNewStrand(() => runBody(attempt, branch, body)).then((outcome) => {
       const cause = currentCause(level.id);
       use.freeAt = cause?.position ?? 0;
       parent.branches.delete(branch);
-      member?.end();
+      started.end();
+      if (cause && started.isLeftBehind) started.mark(cause);
       parent.isCompensating ||= "error" in outcome && (branch.isCompensating || isCancellation(outcome));
-      if (branch.isCompensating && !isCompensation) parent.cancelledSources.add(source);
       if (branch.message !== message) parent.message = branch.message;
       if (!parent.isWorking && cause && cause === branch.lastOutcome) parent.lastOutcome = restartCount(cause);
-      if ("error" in outcome) throw outcome.error;
-      return outcome.value as Value;
+      if ("value" in outcome) return outcome.value as Value;
+      if (!isCancellation(outcome)) level.rejections.set(promise, outcome.error);
+      // The agent would otherwise go on waiting beside a listener that has stopped.
+      if (options.background && isIgnored(promise) && !isCancellation(outcome)) attempt.fail(outcome.error);
+      throw outcome.error;
     });
   });
   if (member) member.promise = promise;

@@ -8,7 +8,7 @@ import type { Attempt } from "./attempt.ts";
 import type { Thrown } from "./caught-errors.ts";
 import { Cause, INTERNAL, originOfCall, withCause } from "./causes.ts";
 import { type Entry, encodeNotes } from "./history.ts";
-import { Member, moveOn } from "./members.ts";
+import { givenUpError, Member } from "./members.ts";
 import { type Key, watchOutcome } from "./names.ts";
 import type { Delivery } from "./order.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
@@ -71,21 +71,28 @@ export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => P
   return returned;
 }
 
+export function warnOfNextItem(attempt: Attempt, name: string): void {
+  const cause = "its code had run before the cancellation; a compensation needs code of its own";
+  attempt.host.warn(`"${name}" of ${attempt.lease.job.task_id} is cancelled too, because ${cause}`);
+}
+
 function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   const { history } = attempt;
   const origin = originOfCall(branch.level.latest);
-  moveOn(branch, origin.run);
+  const member = new Member(branch, origin, operation.isBackground);
   // The name, and so the idempotency key, stays with the call that follows the same message.
   const use = branch.callNames.next(operation.label, operation.key, origin, (name) => {
     const entry = history.get(name);
     return Boolean(entry?.follows_dropped_message) && entry?.notes.message !== branch.message;
   });
   const seconds = Math.round((performance.now() - origin.run.time) / 1_000) || undefined;
-  const call = new Call(branch, use, origin, { version: attempt.version, seconds, message: branch.message });
-  if (branch.cancelledSources.has(operation.source ?? "")) call.isCompensating = false;
+  const call = new Call(member, use, { version: attempt.version, seconds, message: branch.message });
+  if (operation.source && branch.isNextItem(operation.source, call.isCompensating)) {
+    call.isCompensating = false;
+    warnOfNextItem(attempt, call.name);
+  }
   if (operation.mayOverlap) use.freeAt = call.position + 1;
-  if (!operation.isBackground) call.member = new Member(branch, origin.run);
-  if (call.member && !operation.mayOverlap) call.member.promise = call.promise;
+  else member.promise = call.promise;
   // If this attempt does not give the wait up again, it needs a free name.
   call.wasAbandoned = history.get(call.name)?.notes.isAbandoned ?? false;
   if (call.wasAbandoned) call.name += "~";
@@ -205,10 +212,11 @@ export function deliveryOf(
     const isCancelled = isCancellation(outcome);
     level.latest = new Cause(level.id, level.latest.position + 1, cause, call.isCompensating || isCancelled);
     call.use.freeAt ??= level.latest.position;
+    if (content.notes.hasGivenUp) call.member.givenUp ??= givenUpError(`a wait in "${call.name}"`);
+    call.member.mark(level.latest);
     watchOutcome(call.use, level.latest, (error) => attempt.fail(error));
     branch.message = content.notes.lastMessage ?? branch.message;
     branch.isCompensating ||= isCancelled;
-    if (isCancelled && operation.source) branch.cancelledSources.add(operation.source);
     // A loop may go on from a checkpoint that has lost a race against this wait.
     for (const other of operation.mayOverlap && branch.calls.size <= MOST_RACERS ? branch.calls : []) {
       if (other.origin.run === call.origin.run) other.use.freeAt ??= level.latest.position;
@@ -228,7 +236,7 @@ export function drop(attempt: Attempt, call: Call): void {
 export function finish(attempt: Attempt, call: Call): void {
   call.state = "finished";
   call.branch.calls.delete(call);
-  call.member?.end();
+  call.member.end();
   if (call.abandon) for (const { waits } of call.members) waits.delete(call);
   attempt.calls.delete(call);
   attempt.watchForIdleness();

@@ -23,6 +23,10 @@ export class Cause {
   openPromises = 0;
   /** Called when code that has awaited this outcome settles a promise that a parallel chain has created. */
   onHandover?: (creator: Strand | undefined, createdAt: number) => void;
+  /** The branch that had left the call of this outcome behind. */
+  leftBy?: object;
+  /** The error of a given-up wait that the code has got on its way here. */
+  givenUp?: Error;
 
   constructor(level: number, position: number, name: string, followsCancellation = false) {
     this.level = level;
@@ -36,6 +40,8 @@ export class Cause {
     const copy = new Cause(this.level, this.position, this.name, followsCancellation);
     copy.time = this.time;
     copy.onHandover = this.onHandover;
+    copy.leftBy = this.leftBy;
+    copy.givenUp = this.givenUp;
     return copy;
   }
 }
@@ -118,8 +124,8 @@ export function noteCancellation(): void {
 }
 
 /** Whether the agent has not yet awaited a promise that the package has returned. The package is one consumer. */
-export function isIgnored(promise: Traced): boolean {
-  return promise[TRACE]?.().consumers === 1;
+export function isIgnored(promise: Traced | undefined): boolean {
+  return promise?.[TRACE]?.().consumers === 1;
 }
 
 /** No strand of `action` runs beside one outside it. */
@@ -144,7 +150,10 @@ export function originOfCall(latest: Cause): Origin {
 function join(own: Cause, other: Cause | undefined): Cause {
   if (other?.level !== own.level) return own;
   const later = (other.position - own.position || other.serial - own.serial) > 0 ? other : own;
-  return own.followsCancellation === other.followsCancellation || later.followsCancellation ? later : later.copy(true);
+  const followsCancellation = own.followsCancellation || other.followsCancellation;
+  const givenUp = later.givenUp ?? own.givenUp ?? other.givenUp;
+  if (later.followsCancellation === followsCancellation && later.givenUp === givenUp) return later;
+  return Object.assign(later.copy(followsCancellation), { givenUp });
 }
 
 function init(promise: Traced, parent: Traced | undefined): void {

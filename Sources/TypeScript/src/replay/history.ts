@@ -29,6 +29,8 @@ export interface Notes {
   hadNoEffect?: boolean;
   /** A wait that the agent has given up. */
   isAbandoned?: boolean;
+  /** A checkpoint that has got the error of a given-up wait for a message. */
+  hasGivenUp?: boolean;
   /** Data that belongs to no call. */
   isRecord?: boolean;
 }

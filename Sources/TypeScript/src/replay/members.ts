@@ -1,16 +1,18 @@
 /**
  * A branch that goes on without something that it has started has left it behind, as the loser of a race. The waits for
- * a message in there are given up, so that their messages stay in the mailbox.
+ * a message in there are given up, so that their messages stay in the mailbox. If it was no loser, their error reaches
+ * the code that has gone on, and fails the step.
  */
 
 import { NonRetryableError } from "../errors.ts";
-import { type Cause, isIgnored } from "./causes.ts";
+import { Cause, isIgnored, type Origin, withCause } from "./causes.ts";
+import { areParallel } from "./strands.ts";
 import type { Branch, Call } from "./tree.ts";
 
 /** A call or an inner branch, as the branch that has started it sees it. */
 export class Member {
   readonly owner: Branch;
-  readonly run: Cause;
+  readonly origin: Origin;
   /** How many outcomes the owner's level had returned when it began. */
   readonly position: number;
   /** The open waits for a message, at any depth. */
@@ -19,17 +21,26 @@ export class Member {
   received?: { wait: Call; position: number };
   /** That of a checkpoint or a branch. Until the agent awaits it, it is in no race. */
   promise?: Promise<unknown>;
-  isLeftBehind = false;
+  /** The error of a wait in it that was given up, or of one that has led to it. */
+  givenUp: Error | undefined;
+  isLeftBehind: boolean;
+  isOpen = true;
+  readonly #isBackground: boolean;
 
-  constructor(owner: Branch, run: Cause) {
+  /** The owner moves on with it. */
+  constructor(owner: Branch, origin: Origin, isBackground = false) {
     this.owner = owner;
-    this.run = run;
+    this.origin = origin;
     this.position = owner.level.latest.position;
-    owner.members.add(this);
+    this.givenUp = origin.run.givenUp;
+    this.#isBackground = isBackground;
+    this.isLeftBehind = !isBackground && isInChainLeftBehind(owner, origin);
+    moveOn(owner, origin.run);
+    if (!this.isLeftBehind) owner.members.add(this);
   }
 
   get mayBeInRace(): boolean {
-    return !this.promise || !isIgnored(this.promise);
+    return !this.#isBackground && !isIgnored(this.promise);
   }
 
   /** Whether its owner works on after an outcome, which may have won a race against it. */
@@ -38,31 +49,78 @@ export class Member {
   }
 
   end(): void {
+    this.isOpen = false;
     if (!this.received) this.owner.members.delete(this);
+  }
+
+  /** Marks the cause of the code that gets its outcome. */
+  mark(outcome: Cause): void {
+    outcome.leftBy = this.isLeftBehind ? this.owner : undefined;
+    outcome.givenUp ??= this.givenUp;
   }
 }
 
-/** Called for each call of a branch, and at its end. What began in the same synchronous `run` stays. */
-export function moveOn(branch: Branch, run: Cause, isStored = true): void {
+/**
+ * Such a chain is an `async` function without a branch of its own, which goes on while another chain of the branch waits.
+ * Either may have lost a race, so neither keeps its wait for a message.
+ */
+function isInChainLeftBehind(branch: Branch, { run, strand }: Origin): boolean {
+  if (run.leftBy !== branch) return false;
+  for (const other of branch.members) {
+    if (other.isOpen && other.mayBeInRace && areParallel(strand, other.origin.strand)) return true;
+  }
+  return false;
+}
+
+/** What began in the same synchronous `run` stays. */
+function moveOn(branch: Branch, run: Cause): void {
+  checkNothingGivenUp(branch, run);
   branch.lastOutcome = undefined;
   if (branch.lastRun === run) return;
   branch.lastRun = run;
-  for (const member of branch.members) {
-    if (!member.mayBeInRace) continue;
-    branch.members.delete(member);
-    member.isLeftBehind = true;
-    const { received } = member;
-    if (received && run.position > member.position && run.position < received.position) {
-      throw lostMessage(received.wait);
-    }
-    for (const wait of member.waits) wait.abandon?.(givenUp(wait), isStored);
+  for (const member of branch.members) if (member.mayBeInRace) leaveBehind(member, run, true);
+}
+
+/** Without `isStored`, a wait stays pending in the cluster. */
+export function endBranch(branch: Branch, cause: Cause, isStored: boolean): void {
+  checkNothingGivenUp(branch, cause);
+  for (const member of branch.members) leaveBehind(member, cause, isStored);
+}
+
+/** `Promise.allSettled` or a `catch` would hide that the agent has needed the wait. */
+function checkNothingGivenUp(branch: Branch, { givenUp }: Cause): void {
+  if (givenUp && !branch.lineage.some(({ member }) => member?.isLeftBehind)) throw givenUp;
+}
+
+function leaveBehind(member: Member, cause: Cause, isStored: boolean): void {
+  const { received, position, mayBeInRace } = member;
+  member.owner.members.delete(member);
+  member.isLeftBehind = true;
+  if (received && mayBeInRace && cause.position > position && cause.position < received.position) {
+    throw lostMessage(received.wait);
   }
+  for (const wait of member.waits) giveUp(wait, isStored);
+}
+
+function giveUp(wait: Call, isStored: boolean): void {
+  const { members, branch } = wait;
+  // A listener ends quietly with its branch.
+  if (members.some(({ isLeftBehind, mayBeInRace }) => isLeftBehind && !mayBeInRace)) {
+    wait.abandon?.(undefined, isStored);
+    return;
+  }
+  const error = givenUpError(`the wait "${wait.use.name}"`);
+  const outermost = members.findLastIndex(({ isLeftBehind }) => isLeftBehind);
+  for (const member of members.slice(0, outermost + 1)) member.givenUp = error;
+  const cause = new Cause(branch.level.id, branch.level.latest.position, "");
+  wait.member.mark(cause);
+  withCause(cause, () => wait.abandon?.(error, isStored));
 }
 
 export function watchMessageWait(wait: Call): void {
   const { members } = wait;
   for (const member of members) member.waits.add(wait);
-  if (members.some(({ isLeftBehind }) => isLeftBehind)) wait.abandon?.(givenUp(wait), true);
+  if (members.some(({ isLeftBehind }) => isLeftBehind)) giveUp(wait, true);
 }
 
 /** Call it before the message is delivered. */
@@ -70,16 +128,17 @@ export function noteMessage(wait: Call): void {
   for (const member of wait.members) member.received = { wait, position: member.owner.level.latest.position + 1 };
 }
 
+export function givenUpError(subject: string): NonRetryableError {
+  return new NonRetryableError(
+    `${subject} was given up, because another call has gone on without it. Run each parallel chain in its own ` +
+      "ctx.branch, with { background: true } if that must keep listening. To wait for the first of several, use " +
+      "ctx.select.",
+  );
+}
+
 export function lostMessage(wait: Call): NonRetryableError {
   return new NonRetryableError(
     `the wait "${wait.name}" has taken a message after losing a race. Use ctx.select or a timeout, ` +
       "and resume the task from this wait to deliver the message again.",
-  );
-}
-
-function givenUp(wait: Call): NonRetryableError {
-  return new NonRetryableError(
-    `the wait "${wait.name}" was given up, because the agent has gone on without it. To keep listening, run it in ` +
-      "its own ctx.branch(name, fn, { background: true }). To wait for the first of several, use ctx.select.",
   );
 }

@@ -152,6 +152,7 @@ export class Step implements calls.Operation {
       content.value = toTyped(outcome.value ?? null, `the value of the checkpoint "${call.name}"`);
       if (outcome.value === undefined) notes.isVoid = true;
     }
+    if (call.member.givenUp) notes.hasGivenUp = true;
     if (level.root.message !== notes.message) notes.lastMessage = level.root.message;
     if (call.branch.level.call) notes.items = await this.#recordItems(level);
     else if (!attempt.backtest) attempt.stream.end(level.part, call.name);

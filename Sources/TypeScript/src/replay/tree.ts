@@ -29,7 +29,7 @@ export class Level {
   /** Writes that are needed only if the level goes on to another call. */
   readonly deferred: (() => Promise<unknown>)[] = [];
   deferredStored?: Promise<unknown>;
-  /** The promises of calls and branches that have thrown a stored error, with that error. */
+  /** The promises of calls and branches that have thrown, with that error. */
   readonly rejections = new Map<Promise<unknown>, unknown>();
   latest: Cause;
   isOpen = true;
@@ -68,7 +68,7 @@ export class Branch {
   readonly branches = new Set<Branch>();
   /** What it has started and not yet left behind. */
   readonly members = new Set<Member>();
-  /** What it is to its parent, unless it runs in the background. */
+  /** What it is to its parent. The top of the agent has none. */
   readonly member: Member | undefined;
   /** The synchronous run of code that has made its last call. */
   lastRun?: Cause;
@@ -77,10 +77,10 @@ export class Branch {
   /** The digest of the last message that the branch has received. */
   message: string | undefined;
   /**
-   * The source text of the keyed checkpoints and branches that have thrown `Cancelled`. Another call of the same code is
-   * the next item behind a semaphore, and no compensation.
+   * The source text of the keyed checkpoints and branches that have begun before a cancellation. A later call of the same
+   * code is the next item behind a semaphore, and no compensation.
    */
-  readonly cancelledSources = new Set<string>();
+  readonly #itemSources = new Set<string>();
   /** True once the branch has got `Cancelled`. */
   isCompensating: boolean;
 
@@ -105,6 +105,12 @@ export class Branch {
   /** Whether its code has started work outside of checkpoints since its last outcome. */
   get isWorking(): boolean {
     return (this.lastOutcome?.openPromises ?? 0) > 0;
+  }
+
+  /** Takes each keyed checkpoint and branch. Returns whether it follows `Cancelled` only as the next item of a loop. */
+  isNextItem(source: string, isCompensating: boolean): boolean {
+    if (!isCompensating) this.#itemSources.add(source);
+    return isCompensating && this.#itemSources.has(source);
   }
 
   /** Whether its code only awaits calls. */
@@ -139,12 +145,14 @@ export class Call {
   wasAbandoned = false;
   /** Only a wait has it. */
   abandon?: (reason: unknown, isStored: boolean) => void;
-  /** What it is to its branch, unless it runs in the background. */
-  member?: Member;
+  /** What it is to its branch. */
+  readonly member: Member;
   /** When a delay ends, in the seconds of the lease. Any other call may end at once. */
   dueAt = 0;
 
-  constructor(branch: Branch, use: Use, origin: Origin, notes: Notes) {
+  constructor(member: Member, use: Use, notes: Notes) {
+    const { owner: branch, origin } = member;
+    this.member = member;
     this.branch = branch;
     this.use = use;
     this.name = use.name;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { assertFails, start } from "./replay-support.ts";
+import { assertFails, limiter, start } from "./replay-support.ts";
 
 for (const [name, work] of Object.entries({ "at once": () => {}, "after other work": () => sleep(50) })) {
   test(`the loser of a race leaves its message if the agent goes on ${name}`, async () => {
@@ -96,6 +96,89 @@ for (const kind of ["branch", "step"]) {
     assert.equal(await run.result(), 1);
   });
 }
+
+test("a chain that has lost a race takes no message later", async () => {
+  for (const late of [listen, losers["a branch"]]) {
+    const { env, run } = await start(async (ctx) => {
+      const chain = async () => {
+        await ctx.delay(120, { key: "loser" });
+        await late(ctx);
+      };
+      await Promise.race([chain(), ctx.delay(60)]);
+      await ctx.delay(600, { key: "winner" });
+      return ctx.select(["a"]);
+    });
+    await env.advance(120);
+    await run.send("a", "a");
+    assert.equal((await run.result()).value, "a");
+  }
+});
+
+test("a loop that has lost against its deadline takes no further message", async () => {
+  const { env, run } = await start(async (ctx) => {
+    const seen = [];
+    const collect = async () => {
+      for (;;) seen.push(await listen(ctx));
+    };
+    await Promise.race([collect(), ctx.delay(60)]);
+    await ctx.delay(600, { key: "later" });
+    return [seen, (await ctx.select(["a"])).value];
+  });
+  await run.send("a", 1);
+  await env.advance(60);
+  await run.send("a", 2);
+  assert.deepEqual(await run.result(), [[1], 2]);
+});
+
+for (const kind of ["branch", "step"]) {
+  const pool = (options) => (ctx) => {
+    const limit = limiter(2);
+    const item = (topic) => limit(() => ctx[kind](topic, (ctx) => ctx.receive(topic), options));
+    return Promise.allSettled(["a", "b", "c"].map(item));
+  };
+
+  test(`allSettled does not hide that the wait in a ${kind} was given up`, async () => {
+    const { run } = await start(pool({}));
+    for (const topic of ["a", "c"]) if (run.status !== "failed") await run.send(topic, topic);
+    await assert.rejects(run.result(), /given up/);
+  });
+
+  test(`a pool can run each listening ${kind} in the background`, async () => {
+    const { run } = await start(pool({ background: true }));
+    for (const topic of ["a", "c", "b"]) await run.send(topic, topic);
+    assert.deepEqual(
+      (await run.result()).map(({ value }) => value),
+      ["a", "b", "c"],
+    );
+  });
+}
+
+test("a listener in the background ends with the branch that has started it", async () => {
+  const phase = (ctx) => Promise.race([ctx.branch("stop", listen, { background: true }), ctx.receive("next")]);
+  const { run } = await start(async (ctx) => [await ctx.branch("first", phase), await ctx.branch("second", phase)]);
+  await run.send("next", 1);
+  await run.send("a", 2);
+  assert.deepEqual(await run.result(), [1, 2]);
+});
+
+test("the error of a branch that is never awaited fails the step", async () => {
+  const broken = () => Promise.reject(new Error("broken"));
+  await assertFails((ctx) => void ctx.branch("branch", broken) ?? ctx.step("last", () => 1), /broken/);
+  await assertFails((ctx) => void ctx.branch("listener", broken, { background: true }) ?? listen(ctx), /broken/);
+});
+
+test("a wait follows parallel chains without branches", async () => {
+  const { run } = await start(async (ctx) => {
+    const chain = async (key) => {
+      await ctx.step("first", () => sleep(10 * key), { key });
+      await ctx.step("second", () => sleep(50 - 10 * key), { key });
+    };
+    await Promise.all([1, 2, 3].map(chain));
+    return listen(ctx);
+  });
+  await run.send("a", 1);
+  assert.equal(await run.result(), 1);
+});
 
 test("branches that start together each get their message", async () => {
   const chain = (topic) => (ctx) => ctx.step("first", () => 0).then(() => ctx.receive(topic));

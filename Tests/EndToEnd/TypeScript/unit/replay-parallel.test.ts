@@ -255,6 +255,24 @@ for (const [name, fanOut] of Object.entries(fanOuts)) {
   });
 }
 
+for (const count of [1, 2]) {
+  test(`after a cancelled wait, a semaphore of ${count} starts no further item`, async () => {
+    const effects = [];
+    const agent = async (ctx) => {
+      const limit = limiter(count);
+      const item = async (key) => {
+        await ctx.step("book", () => effects.push(key), { key });
+        await ctx.delay(600, { key });
+      };
+      await Promise.allSettled([1, 2, 3, 4].map((key) => limit(() => item(key))));
+      await ctx.step("undo", () => effects.push("undo"));
+    };
+    const { run } = await start(agent, {}, { cancelGraceSeconds: 60 });
+    await run.cancel();
+    assert.deepEqual(effects, [...[1, 2].slice(0, count), "undo"]);
+  });
+}
+
 test("delays that have lost their races do not hold up a message", async () => {
   const agent = (ctx) => Promise.race([...Array.from({ length: 3_000 }, () => ctx.delay(3_600)), ctx.receive("a")]);
   const { run } = await start(agent, { interrupt: "end" });
