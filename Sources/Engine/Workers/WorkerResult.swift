@@ -13,12 +13,12 @@ package struct WorkerResult: Sendable {
 
     /// JSON.
     package let data: [UInt8]
-    private let summary: String?
+    let summary: String?
     let output: String?
     /// The start of the value, if that is a string.
     private let text: String?
-    private let quality: Double
-    /// Nil unless redaction has changed the value or the output.
+    let quality: Double
+    /// Nil unless redaction has changed the value, the summary or the output.
     package var unredacted: UnredactedResult?
 
     package init(data: [UInt8], summary: String?, output: String?, text: String?, quality: Double) {
@@ -35,13 +35,23 @@ package struct WorkerResult: Sendable {
     }
 
     /// The fullest first: an output that only repeats the value gives way to the value.
-    package func outcomes(file: AgentResult.DataFile?) -> [WorkerOutcome] {
-        let copies = text.map { [$0, $0.cut(toBytes: Self.shortOutputBytes), ""] } ?? [""]
+    var outputs: [String] {
+        if let output { return [output] }
+        return text.map { [$0, $0.cut(toBytes: Self.shortOutputBytes), ""] } ?? [""]
+    }
+
+    var headline: String {
         let headline = summary ?? AgentResult.summary(of: output ?? text ?? "")
-        return (output.map { [$0] } ?? copies).map { output in
+        return headline.isEmpty ? "Completed by a worker." : headline
+    }
+
+    /// One for each of `outputs`.
+    package func outcomes(file: AgentResult.DataFile?) -> [WorkerOutcome] {
+        let headline = headline
+        return outputs.map { output in
             .result(
-                data: file == nil ? data : Array("null".utf8), file: file,
-                summary: headline.isEmpty ? "Completed by a worker." : headline, output: output, quality: quality)
+                data: file == nil ? data : Array("null".utf8), file: file, summary: headline, output: output,
+                quality: quality)
         }
     }
 }

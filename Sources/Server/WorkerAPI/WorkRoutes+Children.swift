@@ -69,6 +69,10 @@ extension WorkRoutes {
     private func start(
         _ child: (task: SubmitTask, call: Call), as request: ChildSpawned, under step: LeasedStep
     ) async throws(Problem) {
+        // Cancelling the backtest would not stop a detached child from spending its budget.
+        if request.child.isDetached, cluster.state.scoringTask(among: [step.key.id], tenant: step.key.tenant) != nil {
+            throw .invalid("detached", "a backtest's scorer and its descendants cannot start detached children")
+        }
         var command = request
         command.child.taskID = child.task.taskID
         command.spec = child.task.spec

@@ -93,7 +93,7 @@ extension WorkRoutes {
         var result = WorkerResult(
             data: journal.policy.redacted(json: data), summary: summary.map(redact), output: output.map(redact),
             text: text?.storable, quality: quality)
-        result.unredacted = UnredactedResult(data: data, output: output, redactedTo: result)
+        result.unredacted = UnredactedResult(data: data, summary: summary, output: output, redactedTo: result)
         return .result(result, conversation: try conversationChange(body["conversation"], call))
     }
 

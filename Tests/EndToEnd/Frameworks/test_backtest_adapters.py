@@ -10,6 +10,7 @@ import pytest
 from amas.adapters import langgraph as langgraph_adapter
 from amas.adapters import openai_agents as openai_adapter
 from amas.adapters.pydantic_ai import Durability, gateway_model
+from harness import eventually
 from langchain.agents import create_agent
 from langchain_core.messages import RemoveMessage
 from langchain_openai import ChatOpenAI
@@ -91,7 +92,11 @@ def test_a_turn_with_memory_and_an_approval(recorded, client, model, effects, ru
     history = chat.history()
     agent.check_unchanged(turn)
     found = agent.backtest(turn, prompt="New.")
-    assert (found.outcome, found.paid) == ("same", 3), found
+    assert (found.outcome, found.paid, found.first_difference["message"]) == ("different", 3, "the history differs")
+    agent.start_worker("v2")
+    eventually(lambda: "v2" in str(agent.cluster.api("GET", f"/queues/{agent.name}/versions")), "the new worker")
+    found = agent.backtest(turn, version="v2")
+    assert found.outcome == "same", found
     assert (effects.names, chat.history()) == (["a", "b"], history)
     check_call_ids(model)
 

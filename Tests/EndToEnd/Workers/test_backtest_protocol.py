@@ -1,5 +1,7 @@
 """The HTTP calls for records and backtests."""
 
+import time
+
 import pytest
 from harness import eventually
 from raw_worker import RawQueue, problem
@@ -136,13 +138,14 @@ def test_redacted_text_is_compared_but_not_shown(cluster, client, queue, archive
     old, new = "ghp_" + "aB3dE6gH9" * 4, "ghp_" + "aB3dE6gH9" * 3 + "zY7xW4vU1"
     cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
     task_id = client.conversation(queue.name, "chat").send("pay").id
-    recorded = {"result": {"paid": old, "order": 7}, "output": old, "conversation": {"state": old}}
+    recorded = {"result": {"paid": old, "order": 7}, "output": old, "summary": old, "conversation": {"state": old}}
     queue.work("complete", queue.job(None, conversations=True), **recorded)
     archive(task_id)
     cases = [
         ({"result": {"order": 7, "paid": old}}, None),
         ({"result": {"paid": new, "order": 7}}, "the result differs only in redacted text"),
         ({"output": new}, "the result differs only in redacted text"),
+        ({"summary": new}, "the result differs only in redacted text"),
         ({"conversation": {"state": new}}, "the state differs"),
     ]
     for change, message in cases:
@@ -152,6 +155,42 @@ def test_redacted_text_is_compared_but_not_shown(cluster, client, queue, archive
         assert run["outcome"] == ("different" if message else "same")
         assert (run["first_difference"] or {}).get("message") == message
         assert "aB3dE6gH9" not in str([run, queue.task(task_id)])
+
+
+def test_all_that_a_turn_produces_is_compared(cluster, client, queue):
+    composed, decomposed = "\u00e9", "e\u0301"
+    message = {"type": "message", "id": "msg_1", "content": "granted"}
+    own = {"orderId": 7, "created_at": 1.5}
+    change = {"state": {composed: composed}, "append": [message, own]}
+    recorded = {"result": composed, "output": composed, "summary": "<b> ok", "quality": 1 / 3, "conversation": change}
+    cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
+    for text in "first", "second":
+        task_id = client.conversation(queue.name, "chat").send(text).id
+        queue.work("complete", queue.job("v1", conversations=True), **recorded)
+
+    def turn(**fields):
+        return {"conversation": change | fields}
+
+    cases = [
+        ("v2", {}, "same", ""),
+        ("v2", {"result": decomposed}, "different", "the result differs"),
+        ("v2", {"output": decomposed}, "different", "the output differs"),
+        ("v2", {"summary": "Denied"}, "different", "the summary differs"),
+        ("v2", {"quality": 0.5}, "different", "the quality differs"),
+        ("v2", turn(state={composed: decomposed}), "different", "the state differs"),
+        ("v2", turn(state={decomposed: composed}), "different", "the state differs"),
+        ("v2", turn(append=[]), "different", "the history differs"),
+        ("v2", turn(replace=True), "different", "the history differs"),
+        ("v2", turn(append=[message | {"content": "denied"}, own]), "different", "the history differs"),
+        ("v2", turn(append=[message | {"id": "msg_2"}, own]), "same", ""),
+        ("v2", turn(append=[message, {"orderId": 8, "created_at": 2.5}]), "hidden", "IDs or times"),
+        ("v1", turn(append=[message, "varies by itself"]), "same", ""),
+    ]
+    for version, fields, outcome, reason in cases:
+        path = start(queue, version=version, task_ids=[task_id])
+        queue.work("complete", queue.job(version, **BACKTEST), replay=MATCHES, **recorded | fields)
+        run = cluster.api("GET", f"{path}/runs/0")
+        assert run["outcome"] == outcome and reason in str(run["first_difference"]), (fields, run)
 
 
 def test_a_run_beyond_the_budget_fails_even_if_the_agent_goes_on(cluster, queue):
@@ -255,6 +294,29 @@ def test_a_scorer_gets_both_results_and_is_deleted_with_the_task(cluster, queue,
     cluster.api("DELETE", f"/tasks/{task_id}")
     await_erasure(queue, job)
     assert cluster.api("GET", path)["runs"][0]["score"] == 0.25
+
+
+def test_a_scorer_keeps_its_share_until_its_children_finish_and_has_no_dependents(cluster, queue):
+    scorer = RawQueue(cluster, None)
+    recorded_task(queue)
+    path = start(queue, scorer=scorer.name)
+    queue.work("complete", queue.job(None, **BACKTEST), replay=MATCHES, result="new")
+    job = scorer.job(None)
+    task = {"title": "Judge", "task_type": scorer.name}
+    scorer.work("spawn", job, name="child", task=task)
+    scorer.work("complete", job, result=1)
+    child = scorer.job(None)
+    refused = scorer.post("spawn", child, name="detached", task=task, detached=True)
+    assert refused.status == 422 and "scorer" in refused.text
+    for each in job, child:
+        refused = queue.send("POST", "/tasks", task | {"depends_on": [each["task_id"]]})
+        assert refused.status == 422 and "scores a backtest" in refused.text
+    time.sleep(0.3)  # The leader looks for finished scorers every 0.1 seconds.
+    assert cluster.api("GET", path)["status"] == "running"
+    scorer.chat(child, "which is better?").require_success("chat")
+    scorer.work("complete", child, result=None)
+    eventually(lambda: cluster.api("GET", path)["status"] == "completed", "the score")
+    assert cluster.api("GET", path)["spent_usd"] > 0
 
 
 @pytest.mark.parametrize("deleted", ["task", "conversation", "backtest"])

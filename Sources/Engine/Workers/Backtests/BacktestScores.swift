@@ -53,7 +53,8 @@ struct BacktestScores: Sendable {
         // A scorer that has left the state may have spent its whole budget.
         command.costMicroUsd = backtest.runs[Int(number)].scoreMicroUsd
         if let task = state.task(scorer) {
-            guard task.status.isTerminal || isOrphan else { return }
+            // Its children continue after its result, and spend from its share of the budget.
+            guard (task.status.isTerminal && !state.hasUnfinishedDescendants(scorer)) || isOrphan else { return }
             command.costMicroUsd = task.record.costMicroUsd &+ task.record.descendantCostMicroUsd
             if task.status == .completed, let result = state.result(of: scorer) {
                 command.score = Self.score(in: JSONValue.read(try await state.load(result))?["data"]) ?? ""

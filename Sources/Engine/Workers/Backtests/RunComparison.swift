@@ -1,7 +1,9 @@
 import AgentRuntime
+import AnalysisKit
 package import ClusterState
 import FoundationEssentials
 package import JSON
+import Orchestration
 package import Storage
 import SwiftProtobuf
 import TextEncoding
@@ -45,6 +47,8 @@ package struct RunComparison: Sendable {
         let name: String
         let before: JSONValue?
         let after: JSONValue?
+
+        var differs: Bool { !(before ?? .null).isIdentical(to: after ?? .null) }
     }
 
     private static let rowsWithRecords = 40
@@ -63,6 +67,8 @@ package struct RunComparison: Sendable {
     private var calls: [Pair] = []
     /// What the step has produced besides its result, where that differs.
     private var changedOutputs: [Pair] = []
+    /// A history of which only IDs or times differ.
+    private var undecidedHistory: Pair?
     private var differsUnredacted = false
 
     package init(
@@ -87,19 +93,18 @@ package struct RunComparison: Sendable {
         after = run.result.flatMap { JSONValue.read($0.data) }
         try await pairCalls(values)
         guard let result = run.result else { return }
-        var outputs =
-            result.output.map { [Pair(name: "output", before: document?["output"], after: .string($0))] } ?? []
-        if let turn = try await record.turn(reading: values) { outputs += try pairs(of: turn) }
-        changedOutputs = outputs.filter { $0.before != $0.after }
+        compare(result, with: document)
+        if let turn = try await record.turn(reading: values) { try compare(turn) }
         differsUnredacted = try await record.unredactedDigest(reading: values) != result.unredacted?.digest
     }
 
+    private var hasChanged: Bool { hasNewInstructions || hasNewVersion || replay.madePaidCalls }
+    /// Without a version, new code looks like the recorded code.
+    private var mayHaveChanged: Bool { hasChanged || replay.job.lease.version.isEmpty }
+    private var resultDiffers: Bool { after?.isIdentical(to: before) != true }
+
     /// Code that is known to be unchanged may still vary its order, as a loop over a set does.
-    private var swapped: (first: String, second: String)? {
-        let mayHaveChanged =
-            hasNewInstructions || hasNewVersion || replay.madePaidCalls || replay.job.lease.version.isEmpty
-        return mayHaveChanged ? run.swapped : nil
-    }
+    private var swapped: (first: String, second: String)? { mayHaveChanged ? run.swapped : nil }
 
     private mutating func pairCalls(_ values: ValueStore) async throws {
         let skipped = run.skipped.map { RunReport.Call(name: $0, recorded: $0, before: nil, after: nil) }
@@ -118,18 +123,42 @@ package struct RunComparison: Sendable {
         calls.append(Pair(name: "order", before: "\(second), \(first)", after: "\(first), \(second)"))
     }
 
-    private func pairs(of turn: TurnRecording) throws -> [Pair] {
+    private mutating func compare(_ result: WorkerResult, with document: JSONValue?) {
+        let headline = result.headline
+        // The record has the sanitized texts.
+        let forms = result.outputs.map { AgentResult(summary: headline, output: $0, provider: "") }
+        let outputs = forms.map { Pair(name: "output", before: document?["output"], after: .string($0.output)) }
+        // An output or a summary that only repeats a changed result needs no row.
+        if result.output != nil || !resultDiffers, outputs.allSatisfy(\.differs) { changedOutputs.append(outputs[0]) }
+        let summary = Pair(
+            name: "summary", before: document?["summary"],
+            after: .string(forms[0].summary.cut(toBytes: AgentLimits().summaryBytes)))
+        if result.summary != nil || !resultDiffers, summary.differs { changedOutputs.append(summary) }
+        if let quality = document?["quality_score"]?.numberValue, quality != result.quality {
+            changedOutputs.append(Pair(name: "quality", before: .number(quality), after: .number(result.quality)))
+        }
+    }
+
+    private mutating func compare(_ turn: TurnRecording) throws {
         let change = run.change ?? ConversationChange()
         let initial = JSONValue.read([UInt8](turn.start))?["state"]
         let state = Pair(
             name: "state", before: JSONValue.read([UInt8](turn.newState)) ?? initial,
             after: change.hasState ? JSONValue.read(try change.state.decoded()) : initial)
-        // Frameworks put times and IDs into the history, so it counts only where it may be the whole reply.
-        guard before == .null, replay.madePaidCalls else { return [state] }
-        let history = Pair(
-            name: "history", before: .array(turn.newItems.compactMap { JSONValue.read([UInt8]($0)) }),
-            after: .array(try change.items.compactMap { JSONValue.read(try $0.decoded()) }))
-        return [state, history]
+        if state.differs { changedOutputs.append(state) }
+        guard mayHaveChanged else { return }
+        func edit(_ items: [[UInt8]], replaces: Bool) -> JSONValue {
+            JSONValue(pairs: [(replaces ? "replace" : "append", .array(items.compactMap { JSONValue.read($0) }))])
+        }
+        let old = edit(turn.newItems.map { [UInt8]($0) }, replaces: !turn.replacedItems.isEmpty)
+        let new = edit(
+            try change.items.map { try $0.decoded() }, replaces: change.replacesHistory && turn.historyLength > 0)
+        let history = Pair(name: "history", before: old, after: new)
+        switch HistoryMatch(old, new) {
+        case .equal: break
+        case .undecided: if hasChanged { undecidedHistory = history }
+        case .different: changedOutputs.append(history)
+        }
     }
 
     // MARK: The outcome
@@ -166,7 +195,7 @@ package struct RunComparison: Sendable {
         if let (first, second) = swapped {
             return (.different, "the order differs: the run has called \"\(first)\" before \"\(second)\"")
         }
-        if before != after { return (.different, "the result differs") }
+        if resultDiffers { return (.different, "the result differs") }
         if let output = changedOutputs.first { return (.different, "the \(output.name) differs") }
         if differsUnredacted { return (.different, "the result differs only in redacted text") }
         return hidingReason().map { (.hidden, $0) } ?? (.same, "")
@@ -174,7 +203,7 @@ package struct RunComparison: Sendable {
 
     /// Why an equal result does not show that the change is harmless.
     private func hidingReason() -> String? {
-        if let name = run.hidden.first, hasNewInstructions || hasNewVersion || replay.madePaidCalls {
+        if let name = run.hidden.first, hasChanged {
             let cause = "\"\(name)\" had called a model and is not read-only, so its record was used"
             return run.message.isEmpty ? cause : run.message
         }
@@ -182,6 +211,7 @@ package struct RunComparison: Sendable {
             return "\"\(name)\" has not run, and may call a provider directly; "
                 + "if all model calls use the gateway, register the agent with gateway_only"
         }
+        if undecidedHistory != nil { return "the history differs in IDs or times, which may be new in every run" }
         guard hasNewInstructions, !replay.madePaidCalls, !record.callers.isEmpty else { return nil }
         return "no model request has changed, so the agent does not use the new ctx.model or ctx.prompt"
     }
@@ -206,7 +236,8 @@ package struct RunComparison: Sendable {
         var comparison = BacktestComparison()
         comparison.checkpoint = policy.redacted(firstCheckpoint(outcome) ?? "", cutTo: limit / 8)
         comparison.message = policy.redacted(message, cutTo: limit / 3)
-        comparison.rows = (calls + changedOutputs + [Pair(name: "result", before: before, after: after)]).map { pair in
+        let outputs = changedOutputs + (undecidedHistory.map { [$0] } ?? [])
+        comparison.rows = (calls + outputs + [Pair(name: "result", before: before, after: after)]).map { pair in
             var row = ComparisonRow()
             row.name = policy.redact(pair.name)
             if let old = pair.before { row.before = text(old) }

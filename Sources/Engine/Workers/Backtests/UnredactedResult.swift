@@ -5,19 +5,22 @@ import JSON
 package struct UnredactedResult: Sendable {
     /// JSON.
     private let data: [UInt8]
+    private let summary: String?
     private let output: String?
 
     /// Nil if redaction has removed nothing.
-    package init?(data: [UInt8], output: String?, redactedTo result: WorkerResult) {
-        guard data != result.data || output != result.output else { return nil }
+    package init?(data: [UInt8], summary: String?, output: String?, redactedTo result: WorkerResult) {
+        guard data != result.data || summary != result.summary || output != result.output else { return nil }
         self.data = data
+        self.summary = summary
         self.output = output
     }
 
     /// The order of an object's members does not count, as in the comparison of redacted results.
     package var digest: [UInt8] {
         let value = JSONValue.read(data).map(Self.sorted)?.written() ?? data
-        return Array(Digest.sha256(value + (output.map { JSONValue.string($0).written() } ?? [])))
+        let texts = JSONValue.array([summary, output].map { $0.map(JSONValue.string) ?? .null })
+        return Array(Digest.sha256(value + texts.written()))
     }
 
     private static func sorted(_ value: JSONValue) -> JSONValue {

@@ -34,3 +34,25 @@ extension ChildSubmission {
         return command
     }
 }
+
+extension ClusterState {
+    /// One of these tasks that is the scorer of a backtest, or descends from one.
+    package func scoringTask(among ids: [String], tenant: String) -> String? {
+        var candidates: [String: String] = [:]
+        for key in ids.compactMap({ TaskKey(tenant: tenant, id: $0) }) {
+            let root = task(key)?.record.lineage.ancestors.last ?? key.id
+            // Scorers fire no rule, which spares most live tasks the search.
+            guard TaskKey(tenant: tenant, id: root).flatMap({ task($0) })?.spec.automation.isSilent != false else {
+                continue
+            }
+            candidates[root] = key.id
+        }
+        guard !candidates.isEmpty else { return nil }
+        for backtest in backtests where backtest.tenant == tenant && !backtest.spec.scorer.isEmpty {
+            for run in backtest.runs {
+                if let id = candidates[run.scoreTaskID] { return id }
+            }
+        }
+        return nil
+    }
+}

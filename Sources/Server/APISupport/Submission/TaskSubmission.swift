@@ -129,6 +129,11 @@ package final class TaskSubmission: RequestHandler {
             try cluster.state.require(version: ClusterState.journalSince, for: feature)
         }
         try await requireReading(of: spec.dependsOn, in: "depends_on", call)
+        // An unfinished dependent would keep the scorer's copy of a deleted task's data.
+        if let id = cluster.state.scoringTask(among: spec.dependsOn, tenant: call.caller.tenant) {
+            throw .invalid(
+                "depends_on", "task \(id) scores a backtest, and is deleted with it; read the score from the backtest")
+        }
         try await checkAutomation(of: draft, call)
         try await keepUploads(of: spec)
         spec.trace = TraceContext(call.trace)
