@@ -32,10 +32,12 @@ export function size(bytes: number): string {
   return `${Number((bytes / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB"][power]}`;
 }
 
+export const dollarDecimals = 4;
+
 export function dollars(value: Maybe): string {
   if (value == null) return none;
   if (value > 0 && value < 0.0001) return "< $0.0001";
-  return `$${value.toFixed(value > 0 && value < 1 ? 4 : 2)}`;
+  return `$${value.toFixed(value > 0 && value < 1 ? dollarDecimals : 2)}`;
 }
 
 export function dateTime(time: string): string {

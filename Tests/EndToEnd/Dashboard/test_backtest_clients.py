@@ -111,6 +111,7 @@ def test_a_backtest_in_the_browser(page, recorded):
     expect(page.locator(".subtitle .badge")).to_have_text("completed")
     expect(page.locator(".stat", has_text="Mean score")).to_contain_text("0.5of 2 scored runs")
     page.get_by_role("row").filter(has=page.get_by_text("different", exact=True)).get_by_role("link").click()
+    expect(page.get_by_role("region", name="Run ")).to_contain_text("swapped effects")
     result = page.locator(".side-by-side", has=page.get_by_role("heading", name="result"))
     expect(result.locator("pre")).to_have_text(["Hello, Ann", f"{HOSTILE}, Ann"])
     expect(result.locator("mark")).to_have_text(["Hello", HOSTILE])

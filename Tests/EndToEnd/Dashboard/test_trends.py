@@ -2,7 +2,10 @@
 
 import contextlib
 import importlib
+import json
+import re
 import threading
+from datetime import datetime
 
 import pytest
 from harness import PROJECT, eventually
@@ -13,6 +16,10 @@ PROMPTS = {"v1": "Reply with one word: refund or other.", "v2": "Think aloud abo
 # The smallest sample that is reported.
 CANARY_RUNS = 20
 BATCH = 20
+RECORD_CHART_TEXTS = """
+window.texts = [];
+CanvasRenderingContext2D.prototype.fillText = (text) => window.texts.push(String(text));
+"""
 
 
 def mock_model(prompt):
@@ -64,6 +71,9 @@ def test_a_bad_canary_is_named_on_the_agents_page_and_rolled_back_there(page, cl
     eventually(lambda: cluster.api("GET", "/agents/sort_ticket/trends")["totals"]["scores"], "the score")
     eventually(lambda: cluster.api("GET", "/analytics/regressions?agent=sort_ticket")["regressions"], "the runs")
 
+    since = cluster.api("GET", "/agents/sort_ticket/trends")["canary"]["since"]
+    assert datetime.fromisoformat(since).timestamp() % 60 == 0
+
     page.goto("/ui/agents")
     row = page.get_by_role("table", name="Regressions").get_by_role("row", name="sort_ticket")
     expect(row).to_contain_text("sort_ticket with version v2")
@@ -73,6 +83,18 @@ def test_a_bad_canary_is_named_on_the_agents_page_and_rolled_back_there(page, cl
     page.get_by_label("Time range").select_option("24 hours")
     expect(page.get_by_role("table", name="Changes")).to_contain_text("version v2 at 10%")
     expect(page.get_by_role("img", name="Chart: Score: accuracy")).to_be_visible()
+
+    def with_tiny_costs(route):
+        trends = route.fetch().json()
+        text = re.sub(r'"cost_usd": [\d.e-]+', '"cost_usd": 0.0002', json.dumps(trends))
+        route.fulfill(body=text, content_type="application/json")
+
+    page.route("**/agents/sort_ticket/trends*", with_tiny_costs)
+    page.add_init_script(RECORD_CHART_TEXTS)
+    page.reload()
+    page.wait_for_function("() => window.texts.some((text) => text.includes('$0.0001'))")
+    assert "< $0.0001" not in page.evaluate("window.texts")
+    page.unroute_all(behavior="ignoreErrors")
 
     page.goto("/ui/agents")
     row.get_by_role("button", name="Roll back").click()

@@ -11,7 +11,7 @@ import {
   Tooltip,
 } from "chart.js";
 import { type ReactElement, useEffect, useRef } from "react";
-import { none } from "../format";
+import { dollarDecimals, dollars, none } from "../format";
 import { useStore } from "../store";
 import { theme } from "../theme";
 import { drawMarks, type Mark, markHeight } from "./chartMarks";
@@ -84,7 +84,8 @@ export function Chart({ title, kind, labels, series, format, isCount, marks = []
       ticks: {
         color,
         maxTicksLimit: 5,
-        precision: isCount ? 0 : undefined,
+        // Ticks that are closer than the format can show would have equal labels.
+        precision: isCount ? 0 : format === dollars ? dollarDecimals : undefined,
         callback: (value: string | number) => format(Number(value)),
       },
     };

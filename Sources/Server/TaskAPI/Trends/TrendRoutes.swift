@@ -75,7 +75,8 @@ package struct TrendRoutes: RouteGroup, RequestHandler {
     {
         guard !rollout.deployment.canary.isEmpty else { return nil }
         var query = visible
-        query.from = rollout.canarySince ?? visible.from
+        // Runs are counted by whole minutes.
+        query.from = (rollout.canarySince ?? visible.from).roundedDown(to: .minute)
         query.to = clock()
         let cells = try await database.query("trends") { [query] (history, cluster) async throws(StorageError) in
             try await history.trends.totals(of: agent, query, of: cluster)

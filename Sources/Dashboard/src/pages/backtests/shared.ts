@@ -7,9 +7,9 @@ export const outcomes = ["same", "different", "diverged", "hidden", "failed"] as
 
 export const outcomeMeanings: Record<(typeof outcomes)[number], string> = {
   same: "The run returned the recorded result.",
-  different: "The run returned another result, or left out a recorded step.",
+  different: "The run returned another result, changed the conversation differently, or left out or swapped effects.",
   diverged: "The run stopped before an effect that the record does not have.",
-  hidden: "The run has the same result, but did not test the change.",
+  hidden: "The run has the same result, but may not have tested the change.",
   failed: "The run ended with an error.",
 };
 
