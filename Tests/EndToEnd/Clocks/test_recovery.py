@@ -68,8 +68,14 @@ def test_monthly_limit_includes_what_was_spent_after_a_start_in_a_later_month(cl
         assert chat().status == 200
         return eventually(lambda: shown("spent_this_month_usd"), "the spending report")
 
+    def is_saved_as_pending():
+        files = (cluster.data / "nodes").rglob("spending/pending")
+        return any(key["key_id"].encode() in file.read_bytes() for file in files)
+
     month = time.gmtime().tm_mon
     earlier = spend()
+    # A node that is killed within 100 ms of its report counts the amount again, as docs/budgets.md says.
+    eventually(lambda: not is_saved_as_pending(), "the nodes to save that the call is reported")
     clocks.restart_all(40 * DAY)
     total = round(earlier + spend(), 6)
     clocks.shift_all(0)
