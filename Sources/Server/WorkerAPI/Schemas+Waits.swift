@@ -6,12 +6,17 @@ import JSON
 extension Schemas {
     static let waits: [NamedSchema] = [
         ("WorkWait", workWait), ("WorkSpawn", workSpawn), ("WorkSend", workSend),
-        ("WaitStatus", record(["ready": boolean, "value": waitOutcome, "seconds_left": nullable(number)])),
+        ("WaitStatus", waitStatus),
         ("WorkChildren", underLease(["task_ids": boundedList(of: childID, 1...WorkRoutes.childrenPerRead)])),
         ("ChildOutcomes", record(["tasks": list(of: ["anyOf": [childOutcome, ["type": "null"]]])])),
         ("WorkJoin", workJoin), ("JoinStatus", record(["ready": boolean, "value": joinOutcome])),
         ("CancellingLeases", record(["cancelling": list(of: integer)])),
     ]
+
+    private static let waitStatus = record([
+        "ready": boolean, "value": waitOutcome, "seconds_left": nullable(number),
+        "ready_epoch_seconds": nullable(number),
+    ])
 
     static let waitSeconds: JSONValue = [
         "type": "number", "minimum": 0, "maximum": .integer(Int64(WorkRoutes.longestWaitSeconds)),

@@ -113,7 +113,7 @@ extension Schemas {
             "hidden": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "untested": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "skipped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
-            "swapped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...2),
+            "swapped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...2), "code_changed": boolean,
         ],
         required: ["outcome"], isClosed: true)
 

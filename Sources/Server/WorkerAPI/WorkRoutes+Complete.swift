@@ -126,7 +126,7 @@ extension WorkRoutes {
     }
 
     private func replayOutcome(_ replay: JSONNode) throws(Problem) -> LeasedStep.Completion {
-        let known = ["outcome", "message", "calls", "hidden", "untested", "skipped", "swapped"]
+        let known = ["outcome", "message", "calls", "hidden", "untested", "skipped", "swapped", "code_changed"]
         var fields = try replay.fields(known, at: "replay")
         let message = fields.text("message", 0...Self.outputBytes) ?? ""
         try fields.check(within: "replay")

@@ -45,6 +45,7 @@ extension WorkRoutes {
             json.field("ready", value != nil || current.isReady && !command.takesOutcome)
             json.field("value", raw: value)
             json.field("seconds_left", decimal: current.millisecondsLeft, digits: 3)
+            json.field("ready_epoch_seconds", decimal: current.isPending ? current.readyWall : nil, digits: 6)
         }
     }
 

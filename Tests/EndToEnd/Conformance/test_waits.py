@@ -1,5 +1,8 @@
 """Delays, messages and approvals, in memory and with a suspension at each."""
 
+import itertools
+import time
+
 from queues import LEASE_SECONDS
 from scenarios import scenario
 
@@ -75,6 +78,39 @@ def test_open_waits_survive_a_kill(queue):
     queue.client.approve(asking.id, request=request["request"], reason="fine")
     assert asking.finish().data == [asking.value("slow"), "fine"]
     assert receiving.attempts()[0] == asking.attempts()[0] == "lost"
+
+
+def test_after_an_outage_the_wait_that_was_ready_first_wins_a_race(queue):
+    seconds = 12
+    worker = queue.start("deadline", idle_seconds=0)
+    start = time.monotonic()
+    runs = {
+        (waits, first): queue.new_run().submit("deadline", {"waits": waits, "seconds": seconds})
+        for waits in itertools.permutations(["delay", "note", "approval"], 2)
+        for first in waits
+    }
+    for run in runs.values():
+        run.await_suspension()
+    end = time.monotonic() + seconds
+    worker.stop()
+
+    def end_wait(run, name):
+        if name == "note":
+            run.send("note", 1)
+        elif name == "approval":
+            run.client.approve(run.id, request=run.await_approval()["request"])
+
+    for (_, first), run in runs.items():
+        end_wait(run, first)
+    was_in_time = time.monotonic() < start + seconds
+    time.sleep(max(end - time.monotonic(), 0))
+    for (waits, first), run in runs.items():
+        end_wait(run, waits[waits[0] == first])
+    queue.start("deadline")
+    for (waits, first), run in runs.items():
+        winners = run.finish().data
+        # On a stalled machine, the delay may have ended before the first message.
+        assert winners == [first] or (winners == ["delay"] and not was_in_time), (waits, first)
 
 
 def test_a_waiting_agent_holds_no_slot_and_a_long_delay_no_lease(queue):

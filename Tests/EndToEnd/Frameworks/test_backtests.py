@@ -190,6 +190,32 @@ def test_swapped_effects_are_a_difference(recorded, short_stall, style):
         assert (run.first_difference["checkpoint"], run.rows["order"]) == ("ship", ("charge, ship", "ship, charge"))
 
 
+def after_a_large_group(ctx, names):
+    """The member `charge` has finished long before the group, unless it comes after `ship`."""
+
+    def work(name):
+        charged.wait(TIMEOUT)
+        ctx.step(name, str, name)
+
+    charged = threading.Event()
+    with ThreadPoolExecutor(12) as pool:
+        pool.map(work, [f"item {number}" for number in range(10)])
+        if names[0] == "charge":
+            pool.submit(ctx.step, "charge", str, "charge").result()
+        charged.set()
+    for name in names[names[0] == "charge" :]:
+        ctx.step(name, str, name)
+
+
+def test_a_swap_with_an_early_member_of_a_large_group_is_a_difference(recorded, short_stall):
+    agent = recorded(lambda ctx: after_a_large_group(ctx, ["charge", "ship"]))
+    task = agent.record()
+    agent.check_unchanged(task)
+    agent.code = lambda ctx: after_a_large_group(ctx, ["ship", "charge"])
+    run = agent.backtest(task)
+    assert (run.outcome, run.rows["order"]) == ("different", ("charge, ship", "ship, charge")), run
+
+
 def test_parallel_effects_have_no_order(recorded, short_stall):
     agent = recorded(lambda ctx: in_parallel(ctx, ["charge", "ship"]))
     task = agent.record()

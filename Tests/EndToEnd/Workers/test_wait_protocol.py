@@ -1,6 +1,7 @@
 """The HTTP calls for waits, messages and children, as a worker in another language makes them."""
 
 import itertools
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import amas
@@ -53,7 +54,9 @@ def step(cluster, client):
 def test_each_message_is_taken_once_however_often_the_calls_are_repeated(client, step):
     for topic, value in ("b", 1), ("a", 2), ("a", 2), ("b", 3), ("other", 4):
         client.send(step.id, topic, value, idempotency_key=f"{step.id}-{value}")
-    assert step.wait("loser", topics=["b"], take=False) == {"ready": True, "value": None, "seconds_left": None}
+    loser = step.wait("loser", topics=["b"], take=False)
+    assert abs(loser.pop("ready_epoch_seconds") - time.time()) < 600
+    assert loser == {"ready": True, "value": None, "seconds_left": None}
     assert step.post("checkpoint", name="loser", error={"type": "CancelledError"}).json["stored"]
     step.post("checkpoint", name="first", pending=True, call="reserved")
     with ThreadPoolExecutor(3) as pool:

@@ -31,6 +31,7 @@ struct BacktestTests {
         command.backtest.outcomeCode = .same
         command.backtest.scoreTaskID = "scorer"
         command.backtest.scoreTask = .simple
+        command.backtest.taskCompletedWall = 1
         #expect(try cluster.request(.replayReported(command)).rejection == nil)
     }
 
@@ -67,15 +68,21 @@ struct BacktestTests {
         #expect(cluster.state.orphanedScorers(tenant: "default").isEmpty)
     }
 
-    @Test("no scorer starts for a task that was deleted during its run")
-    func deletedBeforeScoring() throws {
+    @Test("nothing is copied from a task that is removed during its run", arguments: [Removal.deletion, .retention])
+    func removedBeforeScoring(removal: Removal) throws {
         var cluster = try Cluster.withVersions()
         try cluster.request(request(runs: 1, scorer: "judge"))
         let holder = try lease(&cluster)
-        try cluster.request(.taskDeleted(.with { $0.taskID = "t0" }))
+        if removal == .deletion {
+            try cluster.request(.taskDeleted(.with { $0.taskID = "t0" }))
+        } else {
+            try cluster.request(.settingsChanged(.with { $0.settings.taskRetentionDays = 1 }))
+            try cluster.request(.retentionAdvanced(RetentionAdvanced()))
+        }
         try score(holder, in: &cluster)
         let backtest = cluster.state.backtests[0]
         #expect(!backtest.isRunning && backtest.runs[0].scoreTaskID.isEmpty)
+        #expect(cluster.state.comparison(ofRun: 0, in: backtest) == nil)
     }
 
     @Test("parallel runs share the budget, also after a restart")

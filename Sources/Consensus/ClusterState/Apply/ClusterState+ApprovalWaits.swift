@@ -78,7 +78,10 @@ extension ClusterState {
         let place = CheckpointKey(key, step: request.step, name: request.waitName)
         if var row = tables.checkpoints[place], row.details.contentCode == .pending, row.wait.hasApproval {
             row.clearValue()
-            if decision.code != .undecided { row.wait.approval.decision = decision }
+            if decision.code != .undecided {
+                row.wait.approval.decision = decision
+                row.wait.approval.decidedWall = entry.wallTime
+            }
             putCheckpoint(row, at: place, of: &record)
         }
         touch(&record)

@@ -105,8 +105,9 @@ extension ClusterState {
         run.outcomeCode = report.outcomeCode
         run.before = report.before
         run.after.add(report.reused)
-        // The task may have been deleted since the node has read its record.
-        let mayCopy = TaskKey(tenant: backtest.tenant, id: run.taskID).map(isDeleted) == false
+        // The task may have expired or been deleted since the node has read its record.
+        let hasExpired = report.taskCompletedWall > 0 && report.taskCompletedWall < tasksExpiredWall
+        let mayCopy = !hasExpired && TaskKey(tenant: backtest.tenant, id: run.taskID).map(isDeleted) == false
         if mayCopy, startScorer(report, within: backtest.nextScoreBudget) {
             run.scoreMicroUsd = backtest.nextScoreBudget
             run.scoreTaskID = report.scoreTaskID

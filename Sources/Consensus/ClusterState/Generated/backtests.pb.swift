@@ -337,6 +337,9 @@ public nonisolated struct BacktestReport: Sendable {
   /// Clears the value of `scoreTask`. Subsequent reads from it will return its default value.
   public mutating func clearScoreTask() {self._scoreTask = nil}
 
+  /// When the recorded task had finished. Retention may remove it while this report is being proposed.
+  public var taskCompletedWall: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -893,7 +896,7 @@ nonisolated extension BacktestPlace: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension BacktestReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".BacktestReport"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}outcome_code\0\u{1}before\0\u{1}reused\0\u{1}comparison\0\u{3}score_task_id\0\u{3}score_task\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}outcome_code\0\u{1}before\0\u{1}reused\0\u{1}comparison\0\u{3}score_task_id\0\u{3}score_task\0\u{3}task_completed_wall\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -907,6 +910,7 @@ nonisolated extension BacktestReport: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeSingularMessageField(value: &self._comparison) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.scoreTaskID) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._scoreTask) }()
+      case 7: try { try decoder.decodeSingularFixed64Field(value: &self.taskCompletedWall) }()
       default: break
       }
     }
@@ -935,6 +939,9 @@ nonisolated extension BacktestReport: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try { if let v = self._scoreTask {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if self.taskCompletedWall != 0 {
+      try visitor.visitSingularFixed64Field(value: self.taskCompletedWall, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -945,6 +952,7 @@ nonisolated extension BacktestReport: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs._comparison != rhs._comparison {return false}
     if lhs.scoreTaskID != rhs.scoreTaskID {return false}
     if lhs._scoreTask != rhs._scoreTask {return false}
+    if lhs.taskCompletedWall != rhs.taskCompletedWall {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

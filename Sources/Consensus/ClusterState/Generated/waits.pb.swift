@@ -199,6 +199,8 @@ public nonisolated struct ApprovalCondition: Sendable {
   /// Clears the value of `decision`. Subsequent reads from it will return its default value.
   public mutating func clearDecision() {self._decision = nil}
 
+  public var decidedWall: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -475,7 +477,7 @@ nonisolated extension ApprovalDecision: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ApprovalCondition: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalCondition"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}decision\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}decision\0\u{3}decided_wall\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -485,6 +487,7 @@ nonisolated extension ApprovalCondition: SwiftProtobuf.Message, SwiftProtobuf._M
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._decision) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.decidedWall) }()
       default: break
       }
     }
@@ -501,12 +504,16 @@ nonisolated extension ApprovalCondition: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._decision {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if self.decidedWall != 0 {
+      try visitor.visitSingularFixed64Field(value: self.decidedWall, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ApprovalCondition, rhs: ApprovalCondition) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs._decision != rhs._decision {return false}
+    if lhs.decidedWall != rhs.decidedWall {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,6 +18,24 @@ extension ClusterState {
         outcome(of: wait, task.key, task.record, atWall: wall) != nil
     }
 
+    /// When the wait became ready, or else when it times out. It orders the outcomes that a worker finds together.
+    public func readyWall(of wait: WaitRecord, of task: TaskView, atWall wall: UInt64) -> UInt64? {
+        // A child that has left the state has finished before those that are still in it.
+        func end(_ child: TaskKey?) -> UInt64 { child.flatMap { tables.tasks[$0]?.completedWall } ?? 0 }
+        guard let outcome = outcome(of: wait, task.key, task.record, atWall: wall) else { return dueWall(of: wait) }
+        let ready =
+            switch outcome {
+            case .message(_, let row): row.message.sentWall
+            case .children(let first?): end(first)
+            case .children(nil): wait.children.map { end(TaskKey(tenant: task.key.tenant, id: $0)) }.max() ?? 0
+            case .decision: wait.approval.decidedWall
+            case .timeout: dueWall(of: wait) ?? wait.approval.decidedWall
+            case .cancelled: wall
+            }
+        // The clock may have been set back since.
+        return min(ready, wall)
+    }
+
     /// The messages that no wait has received, by topic.
     public func mailbox(of key: TaskKey) -> [CheckpointView] { checkpoints(of: key, step: CheckpointKey.mailboxStep) }
 

@@ -2652,6 +2652,7 @@ export interface Schemas {
   };
   "WaitStatus": {
     "ready": boolean;
+    "ready_epoch_seconds": number | null;
     "seconds_left": number | null;
     "value": {
       "approved"?: boolean;

@@ -34,6 +34,8 @@ package struct RunReport: Sendable {
     package var skipped: [String] = []
     /// Two effects in the order of the run, which is not that of the record.
     package var swapped: (first: String, second: String)?
+    /// The worker has seen that its code is not the recorded code, although the version may be the same.
+    package var hasNewCode = false
     /// Nil unless the agent has returned.
     package var result: WorkerResult?
     package var change: ConversationChange?
@@ -82,7 +84,8 @@ package struct RunComparison: Sendable {
         let old = record.state.instructions(ofStep: record.step, of: record.task) ?? Instructions()
         let models = [old.model, backtest.spec.model].map { $0.isEmpty ? "auto" : $0 }
         hasNewInstructions = old.prompt != backtest.spec.prompt || models[0] != models[1]
-        hasNewVersion = record.task.record.binding(ofStep: record.step)?.version != replay.job.lease.version
+        let recordedVersion = record.task.record.binding(ofStep: record.step)?.version
+        hasNewVersion = run.hasNewCode || recordedVersion != replay.job.lease.version
         let stored = try await record.state.load(record.row.result)
         let document = JSONValue.read(stored)
         if let file = AgentResult.DataFile(inResult: stored) {

@@ -13,6 +13,8 @@ extension LeasedStep {
         /// It waits for an approval whose request was withdrawn.
         package let needsRequest: Bool
         package let millisecondsLeft: UInt64?
+        /// When it became ready, or else when it times out.
+        package let readyWall: UInt64?
     }
 
     /// - Parameter wallTime: this node's clock, in microseconds.
@@ -28,7 +30,8 @@ extension LeasedStep {
         return WaitStatus(
             row: row, revision: current.task.revision, isPending: stored == nil || row.details.contentCode == .pending,
             isReady: isReady, needsRequest: row.wait.hasApproval && !isReady && !isOpen,
-            millisecondsLeft: due.map { ($0 - min($0, now) + 999) / 1_000 })
+            millisecondsLeft: due.map { ($0 - min($0, now) + 999) / 1_000 },
+            readyWall: state.readyWall(of: row.wait, of: current.task, atWall: now))
     }
 
     /// A detached child may have its parent's concurrency key, but then it starts only after the parent has finished.

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from .._replay.history import APPROVAL_PREFIX
 from .._replay.identity import Role
 from .._replay.marks import starts_of
+from .._replay.predecessors import MOST_PREDECESSORS
 from .._replay.tree import Call, digest
 from .record import RecordedCall
 
@@ -20,13 +21,14 @@ class Swaps:
         self._before: dict[RecordedCall, int] = {}
         self._with_inner_effects: set[str] = set()
         self._effects: list[RecordedCall] = []
-        # By the digest of a call's name: the records that had preceded the effects up to its end.
-        self._overtaken: defaultdict[str, int] = defaultdict(int)
         # By the digest of a record's name: itself, what it contains, and what precedes these.
         through: defaultdict[str, int] = defaultdict(int)
         for place, recorded in enumerate(sorted(records, key=lambda each: each.entry.sequence)):
             self._bits[recorded] = 1 << place
-            self._before[recorded] = _union(through[name] for name in recorded.identity.notes.after.split())
+            predecessors = [through[name] for name in recorded.identity.notes.after.split()]
+            if len(predecessors) == MOST_PREDECESSORS:
+                predecessors.append((1 << predecessors[0].bit_length()) - 1)
+            self._before[recorded] = _union(predecessors)
             enclosing = list(starts_of(recorded.identity.prefix, "/"))
             for name in _stored_name(recorded), *enclosing:
                 through[digest(name)] |= self._bits[recorded] | self._before[recorded]
@@ -35,16 +37,16 @@ class Swaps:
 
     def add(self, call: Call, reused: RecordedCall | None) -> None:
         """Takes every call of the run once it has its name, with the record whose outcome it gets."""
-        overtaken = _union(self._overtaken[each.name] for each in call.predecessors)
+        overtaken = _union(each.overtaken for each in call.predecessors)
         if reused and ((_is_effect(reused) and not call.is_read_only) or call.name in self._with_inner_effects):
             if overtaken & self._bits[reused] and not self.first:
                 early = next(each for each in self._effects if self._before[each] & self._bits[reused])
                 self.first = [early.entry.name, reused.entry.name]
             self._effects.append(reused)
             overtaken |= self._before[reused]
-        self._overtaken[digest(_stored_name(reused) if reused else call.name)] = overtaken
+        call.overtaken = overtaken
         for outer in call.branch.enclosing_calls():
-            self._overtaken[digest(outer.name)] |= overtaken
+            outer.overtaken |= overtaken
 
 
 def _is_effect(recorded: RecordedCall) -> bool:

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-# Older ones are found through these.
+# If a call has this many, everything that had returned before the oldest of them precedes it too.
 MOST_PREDECESSORS: int = 8
 
 
@@ -12,10 +12,16 @@ class Predecessor(NamedTuple):
     returned: int
     # A digest of its stored name.
     name: str
+    # In a backtest: the records that had preceded the run's effects up to the end of this call, with one bit each.
+    overtaken: int
 
 
 Predecessors = tuple[Predecessor, ...]
 
 
 def merged(first: Predecessors, second: Iterable[Predecessor]) -> Predecessors:
-    return tuple(sorted({*first, *second})[-MOST_PREDECESSORS:])
+    ordered = sorted({*first, *second})
+    while len(ordered) > MOST_PREDECESSORS:
+        dropped = ordered.pop(0)
+        ordered[0] = ordered[0]._replace(overtaken=ordered[0].overtaken | dropped.overtaken)
+    return tuple(ordered)

@@ -364,6 +364,7 @@ class Call:
             notes = notes._replace(body=body, function=function_name)
         self.recorded_as: RecordedAs = recorded_as
         self.predecessors: Predecessors = branch.predecessors
+        self.overtaken: int = 0
         # Set in a recorded task and in a backtest, until the call has ended.
         self.inputs: Inputs | None = None
         if branch.level.attempt.lease.is_recorded:
@@ -433,7 +434,7 @@ class Call:
     def precede_later_calls(self, name_prefix: str = "") -> None:
         """The caller holds the attempt's lock."""
         if self.branch.level.attempt.lease.is_recorded:
-            self.branch.follow((Predecessor(tick(), digest(name_prefix + self.name)),))
+            self.branch.follow((Predecessor(tick(), digest(name_prefix + self.name), self.overtaken),))
 
     def is_beyond(self, sequence: int) -> bool:
         """Whether its branch has passed something that was stored later."""

@@ -5,6 +5,7 @@ cancelled before it has taken a message.
 """
 
 import asyncio
+import concurrent.futures
 import contextlib
 import math
 import threading
@@ -22,6 +23,7 @@ from .._transport.lease import CALL_SECONDS
 from .._values.encoding import encode
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from .parking import Parking, Wait
+from .readiness import Readiness
 from .unread import Unread, UnreadMessage, marker_of
 
 Outcome = dict[str, Any]
@@ -33,6 +35,7 @@ class Waits:
         self._attempt: Attempt = attempt
         self._steps: Steps = steps
         self._unread: Unread = Unread(attempt.history)
+        self._readiness: Readiness = Readiness()
         # A message that may yet be put back must not be overtaken by the next one.
         self._taking: threading.Lock = threading.Lock()
 
@@ -49,17 +52,25 @@ class Waits:
             if entry := finished_entry(call):
                 wait.outcome = cast(Outcome, self._steps.store.replay(call, entry))
                 wait_for_turn(call, is_replay=True)
-            elif call.branch.level.is_parallel and not self._register(wait):
-                self.parking.park(wait)
-            while not wait.outcome:
-                self._steps.take_ticket(call)
-                wait_for_turn(call, is_replay=False)
-                if not self._take(wait):
-                    _return_ticket(call)
-                    self.parking.park(wait)
+            else:
+                with self._readiness.opened(wait):
+                    self._wait(wait)
         finally:
             pass_turn(call)
         return self._deliver(wait)
+
+    def _wait(self, wait: Wait) -> None:
+        call = wait.call
+        if call.branch.level.is_parallel and not self._register(wait):
+            self.parking.park(wait)
+        while not wait.outcome:
+            for earlier, seconds in self._readiness.earlier(wait):
+                concurrent.futures.wait([earlier], seconds)
+            self._steps.take_ticket(call)
+            wait_for_turn(call, is_replay=False)
+            if not self._take(wait):
+                _return_ticket(call)
+                self.parking.park(wait)
 
     async def run_async(self, call: Call, conditions: dict[str, Any]) -> Outcome:
         for delay in self._steps.match(call, may_wait=True):
@@ -71,7 +82,8 @@ class Waits:
             if entry := finished_entry(call):
                 await self._replay_async(wait, entry)
             else:
-                await self._wait_async(wait)
+                with self._readiness.opened(wait):
+                    await self._wait_async(wait)
         except asyncio.CancelledError:
             await self._abandon(wait)
             raise
@@ -100,6 +112,8 @@ class Waits:
         if call.branch.level.is_parallel and not await self._steps.in_thread(call, self._register, wait):
             await self.parking.park_async(wait)
         while not wait.outcome:
+            for earlier, seconds in self._readiness.earlier(wait):
+                await asyncio.wait([asyncio.wrap_future(earlier)], timeout=seconds)
             self._steps.take_ticket(call)
             await wait_for_turn_async(call)
             if not await self._steps.in_thread(call, self._take, wait):
@@ -122,6 +136,7 @@ class Waits:
         headers = {"Prefer": f"wait={seconds}"}
         lease = self._attempt.lease
         response = lease.post("wait", fields, _subject(wait), timeout=CALL_SECONDS + seconds, headers=headers)
+        self._readiness.note(wait, response.get("ready_epoch_seconds"))
         return bool(response["ready"])
 
     def _register(self, wait: Wait) -> bool:
@@ -166,6 +181,8 @@ class Waits:
         except (NonRetryableError, Error) as error:
             # An agent that caught this would take a branch that its replay does not take.
             attempt.suspend(error)
+        if not (take and response["ready"]):
+            self._readiness.note(wait, response.get("ready_epoch_seconds"))
         left = response["seconds_left"]
         wait.deadline = math.inf if left is None else time.monotonic() + left
         with attempt.lease.lock:

@@ -55,6 +55,9 @@ extension WorkRoutes {
             guard names.count == given.count else { throw .invalid("replay.\(field)", "must have only names") }
             return names
         }
+        var flags = BodyFields(replay)
+        report.hasNewCode = flags.flag("code_changed") ?? false
+        try flags.check(within: "replay")
         report.hidden = try names("hidden")
         report.untested = try names("untested")
         report.skipped = try names("skipped")
@@ -89,8 +92,8 @@ extension WorkRoutes {
         command.holder = step.token.holder
         command.outcomeCode = run.outcome
         do throws(Problem) {
-            let report = try await Problem.offLoop { try await self.report(on: run, step.job, replay, backtest) }
-            try await checkNotExpired(step.key)
+            var report = try await Problem.offLoop { try await self.report(on: run, step.job, replay, backtest) }
+            report.taskCompletedWall = try await completedWall(of: step.key)
             command.backtest = report
         } catch {
             guard error.code == .valueLost else { throw error }
@@ -100,11 +103,11 @@ extension WorkRoutes {
         backtestRuns.with(command.backtest.outcomeCode.name ?? "failed").increment()
     }
 
-    /// Apply refuses copies of a deleted task, but retention leaves no trace there, and the record may be cached.
-    private func checkNotExpired(_ key: TaskKey) async throws(Problem) {
-        guard cluster.state.highestExpiredWall > 0 else { return }
+    /// Throws if the task is gone, because its record may be cached. Apply refuses the copies of one that goes later.
+    private func completedWall(of key: TaskKey) async throws(Problem) -> UInt64 {
         do throws(Problem) {
-            _ = try await tasks.document(key, cluster.state, isStrong: false)
+            let task = try await tasks.document(key, cluster.state, isStrong: false)
+            return UInt64(clamping: task.completedAt?.microsecondsSince1970 ?? 0)
         } catch {
             throw error.code == .notFound ? Problem(.valueLost, "the task has expired or was deleted") : error
         }

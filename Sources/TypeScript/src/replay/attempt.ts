@@ -8,6 +8,7 @@ import { digest } from "../values/text.ts";
 import type { Backtest } from "./backtest.ts";
 import { CaughtErrors } from "./caught-errors.ts";
 import { History } from "./history.ts";
+import { Readiness } from "./readiness.ts";
 import type { Slots } from "./slots.ts";
 import { StoredPath } from "./stored-path.ts";
 import { Stream } from "./stream.ts";
@@ -50,11 +51,14 @@ export class Attempt {
   readonly history: History;
   readonly stream: Stream;
   readonly caught = new CaughtErrors();
+  readonly readiness = new Readiness();
   /** The digest of the worker's version. */
   readonly version: string | undefined;
   /** The unfinished calls of all levels. */
   readonly calls = new Set<Call>();
   readonly ended: Promise<Ending>;
+  /** In a recorded step: the digest of the source text of the agent's function. */
+  agentCode = "";
   top?: Level;
   backtest?: Backtest;
   ending?: Ending;

@@ -1,61 +1,67 @@
 /** Finds two effects that a run makes one after the other, and that its record has in the opposite order. */
 
 import { digest } from "../values/text.ts";
+import { isIgnored } from "./causes.ts";
 import type { Entry, History } from "./history.ts";
 import { ranBeside } from "./strands.ts";
 import type { Call } from "./tree.ts";
 
-/** A call follows the outcome that it has awaited. A set of records is an integer with one bit for each. */
+interface RecordedEffect {
+  /** The sequence of the outcome that its call had awaited. All that was stored up to there precedes it. */
+  follows: number;
+  hasInnerEffect: boolean;
+}
+
 export class Swaps {
   /** The names of the first such pair, in the order of the run. */
   first: string[] = [];
   /** The records that are effects or contain one. */
-  readonly #records = new Map<Entry, { bit: bigint; before: bigint; hasInnerEffect: boolean }>();
-  readonly #effects: { name: string; before: bigint }[] = [];
-  /** By a call's name: the records that had preceded the run's effects up to its start, and up to its end. */
-  readonly #overtaken = new Map<string, { call: Call; atStart: bigint; atEnd: bigint }>();
+  readonly #records = new Map<Entry, RecordedEffect>();
+  readonly #effects: { call: Call; name: string; follows: number }[] = [];
+  #lastFollowed = 0;
 
   constructor(history: History) {
-    this.#read(history, "", 0n);
+    this.#read(history, "", 0);
   }
 
-  /** Takes every call of the run, with the record whose outcome it gets. */
-  add(call: Call, reused: Entry | undefined, isReadOnly: boolean): void {
-    const atStart = this.#overtakenBefore(call);
-    let atEnd = atStart;
-    const record = reused && this.#records.get(reused);
-    if (record && (!isReadOnly || record.hasInnerEffect)) {
-      const early = atStart & record.bit ? this.#effects.find(({ before }) => before & record.bit) : undefined;
-      if (early && this.first.length === 0) this.first = [early.name, reused.name];
-      this.#effects.push({ name: reused.name, before: record.before });
-      atEnd |= record.before;
+  /** Takes each call of the run that gets the outcome of a record. */
+  add(call: Call, reused: Entry, isReadOnly: boolean): void {
+    const record = this.#records.get(reused);
+    if (!record || (isReadOnly && !record.hasInnerEffect) || this.first.length > 0) return;
+    if (reused.sequence <= this.#lastFollowed) {
+      const early = this.#effects.find((effect) => reused.sequence <= effect.follows && precedes(effect.call, call));
+      if (early) this.first = [early.name, reused.name];
     }
-    this.#overtaken.set(call.name, { call, atStart, atEnd });
-    for (const { level } of call.branch.lineage) {
-      const outer = level.call && this.#overtaken.get(level.call.name);
-      if (outer) outer.atEnd |= atEnd;
-    }
+    this.#effects.push({ call, name: reused.name, follows: record.follows });
+    this.#lastFollowed = Math.max(this.#lastFollowed, record.follows);
   }
 
-  #overtakenBefore({ origin: { run, strand }, branch: { level } }: Call): bigint {
-    const awaited = this.#overtaken.get(run.name);
-    // Timing decides in which order parallel chains get a mutex.
-    if (awaited && !ranBeside(strand, awaited.call.origin.strand, run.position)) return awaited.atEnd;
-    return (level.call && this.#overtaken.get(level.call.name)?.atStart) ?? 0n;
-  }
-
-  /** Returns the effects of a level, with those inside them. */
-  #read(history: History, prefix: string, atStart: bigint): bigint {
-    const through = new Map<string, bigint>();
-    let all = 0n;
+  /** Returns whether the level has an effect. */
+  #read(history: History, prefix: string, atStart: number): boolean {
+    const sequences = new Map<string, number>();
+    let hasEffect = false;
     for (const entry of history.callsOf(prefix).filter(({ pending }) => !pending)) {
-      const before = through.get(entry.notes.after?.[0] ?? "") ?? atStart;
-      const inner = this.#read(history, `${entry.name}/`, before);
-      const bit = inner || !entry.notes.isReadOnly ? 1n << BigInt(this.#records.size) : 0n;
-      if (bit) this.#records.set(entry, { bit, before, hasInnerEffect: inner > 0n });
-      through.set(digest(entry.name), before | inner | bit);
-      all |= inner | bit;
+      const follows = sequences.get(entry.notes.after?.[0] ?? "") ?? atStart;
+      const hasInnerEffect = this.#read(history, `${entry.name}/`, follows);
+      sequences.set(digest(entry.name), entry.sequence);
+      if (entry.notes.isReadOnly && !hasInnerEffect) continue;
+      this.#records.set(entry, { follows, hasInnerEffect });
+      hasEffect = true;
     }
-    return all;
+    return hasEffect;
   }
+}
+
+/** Whether the code had awaited the first call before it made the second. It compares them in their common branch. */
+function precedes(first: Call, second: Call): boolean {
+  const { members } = first;
+  for (const later of second.members) {
+    const earlier = members.find(({ owner }) => owner === later.owner);
+    if (!earlier) continue;
+    const { run, strand } = later.origin;
+    if (earlier.endPosition > run.position || isIgnored(earlier.promise)) return false;
+    // Timing decides in which order parallel chains get a mutex.
+    return !ranBeside(strand, earlier.origin.strand, earlier.endPosition);
+  }
+  return false;
 }

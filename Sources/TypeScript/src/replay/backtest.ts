@@ -8,7 +8,7 @@ import type { Attempt } from "./attempt.ts";
 import { BacktestOrder } from "./backtest-order.ts";
 import { Swaps } from "./backtest-swaps.ts";
 import { type Content, deliveryOf, type Operation } from "./calls.ts";
-import type { Entry } from "./history.ts";
+import type { Entry, Notes } from "./history.ts";
 import { Step } from "./steps.ts";
 import { StoredPath } from "./stored-path.ts";
 import type { Call, Level } from "./tree.ts";
@@ -36,6 +36,8 @@ export class Backtest {
   readonly #uncompared: Entry[] = [];
   /** False for a client that bypasses `ctx.fetch`, whose responses may change unnoticed. */
   #seesModelCalls = false;
+  /** Without a version, only the source text shows a change. */
+  #hasNewCode = false;
 
   constructor(attempt: Attempt, isGatewayOnly = false) {
     this.#attempt = attempt;
@@ -52,6 +54,7 @@ export class Backtest {
   async perform(call: Call, operation: Operation): Promise<void> {
     const step = operation instanceof Step ? operation : undefined;
     const namesake = this.#namesake(call);
+    if (step?.code && namesake?.notes.code && step.code !== namesake.notes.code) this.#hasNewCode = true;
     const entry = step && step.key === undefined ? this.#matchByInput(call, step, namesake) : namesake;
     if (entry) this.#used.add(entry);
     // It had lost a race, and so it never returns.
@@ -64,7 +67,6 @@ export class Backtest {
       if (call.state === "finished" || !(await this.order.isNeeded(call))) return;
     }
     if (step?.options.readOnly && (!entry || this.#hadCalledModel(entry))) {
-      this.#swaps.add(call, undefined, true);
       return this.#run(call, step, entry ?? namesake);
     }
     if (!entry) throw this.#divergence(call, operation, namesake);
@@ -77,7 +79,7 @@ export class Backtest {
   /** The members of the protocol's `replay`, besides the outcome. */
   report(hasReturned: boolean): object {
     const doubtful = this.#uncompared
-      .filter(({ notes }) => notes.version !== this.#attempt.version || !this.#seesModelCalls)
+      .filter(({ notes }) => !this.#isFromThisCode(notes) || !this.#seesModelCalls)
       .map(({ name }) => name);
     const unneeded = this.order.unneeded.map(({ name }) => name);
     const causes = [
@@ -91,7 +93,12 @@ export class Backtest {
       untested: this.#isGatewayOnly ? [] : this.#reused.slice(0, MOST_REPORTED),
       skipped: hasReturned ? this.#skipped("").slice(0, MOST_REPORTED) : [],
       swapped: this.#swaps.first,
+      code_changed: this.#hasNewCode,
     };
+  }
+
+  #isFromThisCode({ version }: Notes): boolean {
+    return version === this.#attempt.version && !this.#hasNewCode;
   }
 
   #recordedPrefix({ call, root }: Level): string {
@@ -119,7 +126,7 @@ export class Backtest {
     // A closure cannot be compared. It is the same only if the same code has got the same values so far.
     if (!namesake || call.branch.lineage.some(({ level }) => this.#changed.has(level))) return undefined;
     if (namesake.pending) return namesake;
-    if (step.options.readOnly) return namesake.notes.version === this.#attempt.version ? namesake : undefined;
+    if (step.options.readOnly) return this.#isFromThisCode(namesake.notes) ? namesake : undefined;
     this.#uncompared.push(namesake);
     return namesake;
   }

@@ -78,7 +78,7 @@ export function runBranch<Value>(
       const cause = currentCause(level.id);
       use.freeAt = cause?.position ?? 0;
       parent.branches.delete(branch);
-      started.end();
+      started.end(cause?.position ?? level.latest.position);
       if (cause && started.isLeftBehind) started.mark(cause);
       parent.isCompensating ||= "error" in outcome && (branch.isCompensating || isCancellation(outcome));
       if (branch.message !== message) parent.message = branch.message;

@@ -1,6 +1,6 @@
 /** What all checkpoints and waits have in common: a call gets a name, and is then replayed or run. */
 
-import { Cancelled } from "../errors.ts";
+import { Cancelled, Diverged } from "../errors.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
 import { digest } from "../values/text.ts";
@@ -26,6 +26,8 @@ export interface Operation {
   key?: Key;
   /** The name and source text of a keyed checkpoint. */
   source?: string;
+  /** The digest of a checkpoint's option `input`. */
+  input?: string;
   /** What a backtest shows of a call without a record. */
   arguments?: unknown;
   /** Whether the next call of this name may begin before this one has finished. */
@@ -109,6 +111,7 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
   const { level } = branch;
   if (!level.admitsCalls) return drop(attempt, call);
   if (attempt.backtest) return attempt.backtest.perform(call, operation);
+  if (entry && operation.key === undefined) checkInput(call, entry, operation.input);
   const errors = attempt.caught.before(branch, call.beganAt, origin.run.name);
   attempt.stream.release([level.part]);
   if (entry && !entry.pending) {
@@ -129,6 +132,15 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
       if (call.state === "active") call.state = "held";
     });
   }
+}
+
+/** A name and a count would give the call the value or the idempotency key of another one. */
+function checkInput({ name }: Call, { discarded, notes }: Entry, input: string | undefined): void {
+  if (discarded || input === undefined || notes.input === undefined || input === notes.input) return;
+  throw new Diverged(
+    `the replay has diverged: "${name}" has another input than the stored checkpoint. The code may have changed. ` +
+      "If the order of its calls can change, give each a key.",
+  );
 }
 
 /** Waits until the call may act. Returns false if it never may. */
@@ -236,7 +248,8 @@ export function drop(attempt: Attempt, call: Call): void {
 export function finish(attempt: Attempt, call: Call): void {
   call.state = "finished";
   call.branch.calls.delete(call);
-  call.member.end();
+  call.member.end(call.branch.level.latest.position + 1);
+  attempt.readiness.close(call);
   if (call.abandon) for (const { waits } of call.members) waits.delete(call);
   attempt.calls.delete(call);
   attempt.watchForIdleness();

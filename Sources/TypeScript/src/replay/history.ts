@@ -20,8 +20,10 @@ export interface Notes {
   lastMessage?: string;
   /** The name of the record with the items that a nested checkpoint has emitted. */
   items?: string;
-  /** In a recorded step: the digest of the option `input` with the name, and the option `readOnly`. */
+  /** The digest of the option `input` with the name. */
   input?: string;
+  /** In a recorded step: the option `readOnly`, and without a version the digest of the source text. */
+  code?: string;
   isReadOnly?: boolean;
   /** The function has returned `undefined`. */
   isVoid?: boolean;

@@ -24,7 +24,8 @@ export class Member {
   /** The error of a wait in it that was given up, or of one that has led to it. */
   givenUp: Error | undefined;
   isLeftBehind: boolean;
-  isOpen = true;
+  /** How many outcomes the owner's level had returned when it ended, with its own. */
+  endPosition = Infinity;
   readonly #isBackground: boolean;
 
   /** The owner moves on with it. */
@@ -48,8 +49,12 @@ export class Member {
     return this.mayBeInRace && this.owner.isWorking;
   }
 
-  end(): void {
-    this.isOpen = false;
+  get isOpen(): boolean {
+    return this.endPosition === Infinity;
+  }
+
+  end(position: number): void {
+    this.endPosition = position;
     if (!this.received) this.owner.members.delete(this);
   }
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Cancelled, Interrupted, NonRetryableError, RetryLater } from "../errors.ts";
 import { type Json, RawJson } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
-import { clean, digestOfValue, uuidOf } from "../values/text.ts";
+import { clean, digest, digestOfValue, uuidOf } from "../values/text.ts";
 import { fromTyped, toTyped } from "../values/typed.ts";
 import type { Attempt } from "./attempt.ts";
 import { awaitUnawaited, type Body, type BranchOptions, runBody } from "./branches.ts";
@@ -37,7 +37,7 @@ export interface StepOptions extends BranchOptions {
   tool?: string;
   /** The function has no effect, so a backtest may call it. */
   readOnly?: boolean;
-  /** The data that the function uses. A backtest gives a call only a record with equal input, or with its key. */
+  /** The data that the function uses. Without a key, a replay or a backtest gives the call no value of other input. */
   input?: unknown;
 }
 
@@ -51,8 +51,9 @@ export class Step implements calls.Operation {
   readonly label: string;
   readonly key: Key | undefined;
   readonly source: string | undefined;
-  /** The digest of the option, if the step is recorded. */
   readonly input: string | undefined;
+  /** In a recorded step without a version: the digest of the source text of the agent and of the function. */
+  readonly code: string | undefined;
   readonly #attempt: Attempt;
   readonly #body: Body;
   readonly options: StepOptions;
@@ -64,7 +65,8 @@ export class Step implements calls.Operation {
     this.#attempt = attempt;
     this.#body = body;
     this.options = options;
-    if (!attempt.lease.job.recorded || !("input" in options)) return;
+    if (attempt.lease.job.recorded && !attempt.version) this.code = digest(attempt.agentCode + source);
+    if (!("input" in options)) return;
     const subject = `the input of "${label}"`;
     this.input = digestOfValue([options.tool ?? label, toTyped(options.input ?? null, subject)], subject);
   }
@@ -85,7 +87,8 @@ export class Step implements calls.Operation {
     const attempt = this.#attempt;
     const { lease } = attempt;
     const { order } = call.branch.level;
-    if (lease.job.recorded) Object.assign(call.notes, { input: this.input, isReadOnly: this.options.readOnly });
+    Object.assign(call.notes, { input: this.input, code: this.code });
+    if (lease.job.recorded) call.notes.isReadOnly = this.options.readOnly;
     // A function that may have had its effect runs again, so that the agent learns what it must undo.
     const isInDoubt = call.entry && !call.entry.notes.hadNoEffect;
     const isCancelled = (): boolean => lease.isCancelling && !call.isCompensating && !isInDoubt;

@@ -109,12 +109,14 @@ export class Wait implements calls.Operation {
 
   async run(call: Call): Promise<void> {
     const attempt = this.#attempt;
+    attempt.readiness.open(call);
     // Taking holds back the level's other writes, so parallel waits first register together.
     let isReady = attempt.calls.size === 1 || (await this.#write(call, "wait", { take: false })).ready;
     while (this.#isWanted(call)) {
       if (isReady) {
         call.state = "active";
         await attempt.host.slots.acquire(attempt);
+        await attempt.readiness.awaitEarlier(call);
         await this.#inTurn(call.branch.level, () => this.#take(call));
         if (!this.#isWanted(call)) return;
         if (!this.#isRegistered) await this.#write(call, "wait", { take: false });
@@ -123,7 +125,10 @@ export class Wait implements calls.Operation {
         call.state = "parked";
         attempt.watchForIdleness();
       }
-      while (this.#isWanted(call) && this.#mayHaveLost(call)) await sleep(SHORTEST_POLL_SECONDS * 1_000);
+      while (this.#isWanted(call) && this.#mayHaveLost(call)) {
+        attempt.readiness.note(call, null);
+        await sleep(SHORTEST_POLL_SECONDS * 1_000);
+      }
       isReady = await this.#poll(call);
     }
   }
@@ -149,6 +154,7 @@ export class Wait implements calls.Operation {
     const fields = { ...calls.fieldsOf(call), ...this.#conditions, ...options };
     const { lease } = this.#attempt;
     const response = await lease.write(route, fields, `the wait "${call.name}"`);
+    if (!response.value) this.#attempt.readiness.note(call, response.ready_epoch_seconds);
     const { topics, children, approval } = this.#conditions;
     if (!topics && !children && !approval) call.dueAt = lease.elapsed + (response.seconds_left ?? 0);
     return response;
@@ -189,7 +195,8 @@ export class Wait implements calls.Operation {
       const start = lease.elapsed;
       const fields = { ...calls.fieldsOf(call), ...this.#conditions, take: false };
       const options = { headers: { prefer: `wait=${POLL_SECONDS}` }, timeoutSeconds: CALL_SECONDS + POLL_SECONDS };
-      const { ready } = await lease.read("wait", fields, options);
+      const { ready, ready_epoch_seconds } = await lease.read("wait", fields, options);
+      this.#attempt.readiness.note(call, ready_epoch_seconds);
       if (!ready && lease.elapsed < start + SHORTEST_POLL_SECONDS) await sleep(SHORTEST_POLL_SECONDS * 1_000);
       return ready;
     } catch (error) {

@@ -12,6 +12,7 @@ import { Lease } from "../transport/lease.ts";
 import type { Job } from "../transport/protocol.ts";
 import type { Transport } from "../transport/transport.ts";
 import { causesOf, type ErrorClass, ErrorClasses } from "../values/stored-errors.ts";
+import { digest } from "../values/text.ts";
 import { completionOf, decisiveOf, tracebackOf } from "./completion.ts";
 import { enter } from "./context.ts";
 import { Turn } from "./conversation.ts";
@@ -130,6 +131,7 @@ export class Runner {
       return running?.attempt === attempt && running.branch.level !== attempt.top;
     };
     const agent = this.#settings.agents.get(lease.job.agent);
+    if (lease.job.recorded) attempt.agentCode = digest(String(agent?.run));
     if (lease.job.backtest) attempt.backtest = new Backtest(attempt, agent?.gatewayOnly);
     attempt.top = attempt.openLevel();
     return {

@@ -102,6 +102,20 @@ async def race(ctx):
 
 
 @agent()
+async def deadline(ctx):
+    starts = {
+        "delay": lambda: ctx.adelay(ctx.parameters["seconds"]),
+        "note": lambda: ctx.areceive("note"),
+        "approval": lambda: ctx.aapproval("go"),
+    }
+    waits = {asyncio.create_task(starts[name]()): name for name in ctx.parameters["waits"]}
+    finished, pending = await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+    for wait in pending:
+        wait.cancel()
+    return [waits[wait] for wait in finished]
+
+
+@agent()
 async def loser(ctx):
     waits = [asyncio.create_task(ctx.areceive("note")), asyncio.create_task(ctx.adelay(0.2))]
     _, pending = await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)

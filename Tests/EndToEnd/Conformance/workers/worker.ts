@@ -105,6 +105,15 @@ agent("race", async (ctx) => {
   return winner;
 });
 
+agent<{ seconds: number; waits: ("delay" | "note" | "approval")[] }>("deadline", (ctx) => {
+  const starts = {
+    delay: (): Promise<unknown> => ctx.delay(ctx.parameters.seconds),
+    note: (): Promise<unknown> => ctx.receive("note"),
+    approval: (): Promise<unknown> => ctx.approval("go"),
+  };
+  return Promise.race(ctx.parameters.waits.map((name) => starts[name]().then(() => [name])));
+});
+
 agent("loser", async (ctx) => {
   await Promise.race([ctx.receive("note"), ctx.delay(0.2)]);
   await effect(ctx, "remind");

@@ -106,6 +106,16 @@ async function ordered(ctx) {
     nested: () => inSequence((name) => look(name, (ctx) => act(ctx, name).then(() => ask(ctx, name)))),
     parallel: () => (order[0] === "charge" ? Promise.all(order.map((name) => act(ctx, name))) : styles.tail()),
     tail: () => inSequence((name) => act(ctx, name)),
+    group: async () => {
+      const slow = ctx.step("slow", (ctx) => sleep(300).then(() => effect(ctx)), { input: 0 });
+      await Promise.all([slow, order[0] === "charge" && act(ctx, "charge")]);
+      for (const name of order[0] === "charge" ? ["ship"] : order) await act(ctx, name);
+    },
+    branches: () => inSequence((name) => ctx.branch(name, (ctx) => act(ctx, name))),
+    opaque: async () => {
+      const actions = { charge: (ctx) => effect(ctx, "charge"), ship: (ctx) => effect(ctx, "ship") };
+      await inSequence((name) => ctx.step("act", actions[name]));
+    },
     mutex: () => Promise.all(order.map(withMutex)),
   };
   await styles[ctx.parameters.style]();
@@ -191,7 +201,16 @@ test("a changed answer decides the outcome by what follows it", async () => {
 });
 
 test("swapped effects are a difference, unless they are parallel", async () => {
-  const cases = { sequence: "different", tools: "different", nested: "different", parallel: "same", mutex: "same" };
+  const cases = {
+    sequence: "different",
+    tools: "different",
+    nested: "different",
+    parallel: "same",
+    mutex: "same",
+    group: "different",
+    branches: "different",
+    opaque: "hidden",
+  };
   const tasks = await Promise.all(Object.keys(cases).map((style) => client.run("ordered", { style })));
   assert.equal((await backtest("ordered", tasks)).outcomes.same, tasks.length);
   order = order.toReversed();

@@ -71,3 +71,18 @@ test("a patch applies from the first turn that was not stored without it", async
   await run.send("user", 3);
   assert.deepEqual(run.emitted, [1, "checked", 2, "checked", 3]);
 });
+
+test("a call with other input does not get the value of its name and count", async () => {
+  const agent = (options) => async (ctx) => {
+    const values = {};
+    for (const item of ctx.attempt === 1 ? "ab" : "ba")
+      values[item] = await ctx.step("item", () => item, options(item));
+    return values.a + values.b;
+  };
+  const interrupted = (options) => resultOf(agent(options), { interrupt: "end" });
+  await assert.rejects(
+    interrupted((input) => ({ input })),
+    /"item" has another input.*give each a key/,
+  );
+  assert.equal(await interrupted((key) => ({ key, input: Math.random() })), "ab");
+});
