@@ -82,12 +82,13 @@ def test_open_waits_survive_a_kill(queue):
 
 def test_after_an_outage_the_wait_that_was_ready_first_wins_a_race(queue):
     seconds = 12
-    worker = queue.start("deadline", idle_seconds=0)
+    worker = queue.start("deadline", "mailbox", idle_seconds=0, child_task_types=[queue.agent_id("mailbox")])
     start = time.monotonic()
     runs = {
         (waits, first): queue.new_run().submit("deadline", {"waits": waits, "seconds": seconds})
-        for waits in itertools.permutations(["delay", "note", "approval"], 2)
+        for waits in itertools.permutations(["delay", "note", "approval", "child"], 2)
         for first in waits
+        if "delay" in waits or waits[0] == "child"
     }
     for run in runs.values():
         run.await_suspension()
@@ -97,6 +98,9 @@ def test_after_an_outage_the_wait_that_was_ready_first_wins_a_race(queue):
     def end_wait(run, name):
         if name == "note":
             run.send("note", 1)
+        elif name == "child":
+            (child,) = queue.cluster.api("GET", f"/tasks?parent_id={run.id}")["tasks"]
+            run.client.cancel(child["task_id"])
         elif name == "approval":
             run.client.approve(run.id, request=run.await_approval()["request"])
 

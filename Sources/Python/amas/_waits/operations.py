@@ -168,12 +168,13 @@ class Operations:
 
     def run(self, operation: Operation[Value], site: Site) -> Value:
         value: object = None
-        while True:
-            try:
-                request = operation.send(value)
-            except StopIteration as end:
-                return cast(Value, end.value)
-            value = self._perform(request, site)
+        with contextlib.ExitStack() as stack:
+            while True:
+                try:
+                    request = operation.send(value)
+                except StopIteration as end:
+                    return cast(Value, end.value)
+                value = self._perform(request, site, stack)
 
     def run_async(self, operation: Operation[Value], site: Site) -> Coroutine[Any, Any, Value]:
         """The first call is counted now, in the order of the program and not in that of the event loop."""
@@ -184,28 +185,29 @@ class Operations:
         return self._continue(operation, request, self._begin(request, site), site)
 
     async def _continue(self, operation: Operation[Value], request: Request, call: Call, site: Site) -> Value:
-        while True:
-            value = await self._perform_async(request, call)
-            try:
-                request = operation.send(value)
-            except StopIteration as end:
-                return cast(Value, end.value)
-            call = self._begin(request, site)
+        with contextlib.ExitStack() as stack:
+            while True:
+                value = await self._perform_async(request, call, stack)
+                try:
+                    request = operation.send(value)
+                except StopIteration as end:
+                    return cast(Value, end.value)
+                call = self._begin(request, site)
 
-    def _perform(self, request: Request, site: Site) -> object:
+    def _perform(self, request: Request, site: Site, stack: contextlib.ExitStack) -> object:
         if isinstance(request, _WaitFor) and is_on_event_loop():
             problem = f"ctx.{request.verb} would block the event loop; use await ctx.a{request.verb}(...)"
             raise NonRetryableError(problem)
         call = self._begin(request, site)
         if isinstance(request, _WaitFor):
-            return self.waits.run(call, request.conditions)
+            return self.waits.run(call, request.conditions, stack)
         if isinstance(request, _ReadChildren):
             return self._steps.run(call, lambda: self._read(request.ids))
         return self._steps.run(call, lambda: request)
 
-    async def _perform_async(self, request: Request, call: Call) -> object:
+    async def _perform_async(self, request: Request, call: Call, stack: contextlib.ExitStack) -> object:
         if isinstance(request, _WaitFor):
-            return await self.waits.run_async(call, request.conditions)
+            return await self.waits.run_async(call, request.conditions, stack)
         if isinstance(request, _ReadChildren):
             return await self._steps.run_async(call, lambda: self._steps.in_thread(call, self._read, request.ids))
         return await self._steps.run_async(call, lambda: request)

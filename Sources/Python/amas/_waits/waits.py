@@ -39,7 +39,8 @@ class Waits:
         # A message that may yet be put back must not be overtaken by the next one.
         self._taking: threading.Lock = threading.Lock()
 
-    def run(self, call: Call, conditions: dict[str, Any]) -> Outcome:
+    def run(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
+        """Waits that became ready later let this one pass until `operation` ends, so that a join can read its results."""
         for delay in self._steps.match(call, may_wait=True):
             time.sleep(delay)
         wait = Wait(call, conditions)
@@ -53,8 +54,8 @@ class Waits:
                 wait.outcome = cast(Outcome, self._steps.store.replay(call, entry))
                 wait_for_turn(call, is_replay=True)
             else:
-                with self._readiness.opened(wait):
-                    self._wait(wait)
+                operation.enter_context(self._readiness.opened(wait))
+                self._wait(wait)
         finally:
             pass_turn(call)
         return self._deliver(wait)
@@ -72,7 +73,7 @@ class Waits:
                 _return_ticket(call)
                 self.parking.park(wait)
 
-    async def run_async(self, call: Call, conditions: dict[str, Any]) -> Outcome:
+    async def run_async(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
         for delay in self._steps.match(call, may_wait=True):
             await asyncio.sleep(delay)
         wait = Wait(call, conditions)
@@ -82,8 +83,8 @@ class Waits:
             if entry := finished_entry(call):
                 await self._replay_async(wait, entry)
             else:
-                with self._readiness.opened(wait):
-                    await self._wait_async(wait)
+                operation.enter_context(self._readiness.opened(wait))
+                await self._wait_async(wait)
         except asyncio.CancelledError:
             await self._abandon(wait)
             raise

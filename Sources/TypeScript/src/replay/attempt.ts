@@ -57,7 +57,7 @@ export class Attempt {
   /** The unfinished calls of all levels. */
   readonly calls = new Set<Call>();
   readonly ended: Promise<Ending>;
-  /** In a recorded step: the digest of the source text of the agent's function. */
+  /** In a recorded step without a version: the digest of the program and of the agent's function. */
   agentCode = "";
   top?: Level;
   backtest?: Backtest;

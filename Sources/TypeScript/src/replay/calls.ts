@@ -11,6 +11,7 @@ import { type Entry, encodeNotes } from "./history.ts";
 import { givenUpError, Member } from "./members.ts";
 import { type Key, watchOutcome } from "./names.ts";
 import type { Delivery } from "./order.ts";
+import { Route } from "./routes.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
 
 /** As many as fit into the `call` of a checkpoint. */
@@ -34,6 +35,8 @@ export interface Operation {
   mayOverlap?: boolean;
   /** Whether the waits for a message in its function stay open when its branch goes on. */
   isBackground?: boolean;
+  /** Whether the agent declares that it runs after a cancellation too. */
+  isCompensation?: boolean;
   /** Called synchronously, unless the call is replayed. */
   prepare?(call: Call): void;
   /** Stores the outcome of a call that has none, and delivers it. */
@@ -74,7 +77,7 @@ export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => P
 }
 
 export function warnOfNextItem(attempt: Attempt, name: string): void {
-  const cause = "its code had run before the cancellation; a compensation needs code of its own";
+  const cause = "it seems to be the next item of a loop; if it undoes something, give it { compensation: true }";
   attempt.host.warn(`"${name}" of ${attempt.lease.job.task_id} is cancelled too, because ${cause}`);
 }
 
@@ -89,7 +92,9 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   });
   const seconds = Math.round((performance.now() - origin.run.time) / 1_000) || undefined;
   const call = new Call(member, use, { version: attempt.version, seconds, message: branch.message });
-  if (operation.source && branch.isNextItem(operation.source, call.isCompensating)) {
+  if (operation.isCompensation) {
+    call.isCompensating = true;
+  } else if (operation.source && branch.isNextItem(operation.source, call.isCompensating)) {
     call.isCompensating = false;
     warnOfNextItem(attempt, call.name);
   }
@@ -126,6 +131,10 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
   if (call.state === "finished") return;
   // An error may be about to end the attempt, while a semaphore has already let this call begin.
   if (errors.length > 0) await new Promise(setImmediate);
+  if (call.isCompensating && !operation.isCompensation && (await origin.run.route?.leadsToNextItem())) {
+    call.isCompensating = false;
+    warnOfNextItem(attempt, call.name);
+  }
   if (await admit(attempt, call)) {
     attempt.caught.markHandled(errors);
     await operation.run(call).finally(() => {
@@ -223,6 +232,7 @@ export function deliveryOf(
     const outcome = content.error ? { error } : operation.outcomeOf(content, call);
     const isCancelled = isCancellation(outcome);
     level.latest = new Cause(level.id, level.latest.position + 1, cause, call.isCompensating || isCancelled);
+    if (level.latest.followsCancellation) level.latest.route = new Route();
     call.use.freeAt ??= level.latest.position;
     if (content.notes.hasGivenUp) call.member.givenUp ??= givenUpError(`a wait in "${call.name}"`);
     call.member.mark(level.latest);

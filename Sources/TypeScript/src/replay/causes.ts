@@ -4,6 +4,7 @@
  */
 
 import { promiseHooks } from "node:v8";
+import { Route } from "./routes.ts";
 import { areParallel, continued, type Strand } from "./strands.ts";
 
 let lastSerial = 0;
@@ -27,6 +28,8 @@ export class Cause {
   leftBy?: object;
   /** The error of a given-up wait that the code has got on its way here. */
   givenUp?: Error;
+  /** Only an outcome that follows `Cancelled` has one. */
+  route?: Route;
 
   constructor(level: number, position: number, name: string, followsCancellation = false) {
     this.level = level;
@@ -42,6 +45,7 @@ export class Cause {
     copy.onHandover = this.onHandover;
     copy.leftBy = this.leftBy;
     copy.givenUp = this.givenUp;
+    copy.route = this.route;
     return copy;
   }
 }
@@ -71,6 +75,8 @@ interface Trace {
   parent?: Trace;
   /** The underived promise that was created last before it. For a member of `Promise.all`, that is the result. */
   group?: Trace;
+  /** How many promises have it as their `group`. */
+  members: number;
   /** The causes of the members that have settled. */
   joined?: Cause;
 }
@@ -167,11 +173,13 @@ function init(promise: Traced, parent: Traced | undefined): void {
     strand,
     isDerived: Boolean(parent),
     consumers: 0,
+    members: 0,
     parent: source,
     group: lastUnderived,
   };
   // Behind a function, it stays out of what `console.log` prints of the promise.
   promise[TRACE] = (): Trace => trace;
+  if (parent && lastUnderived) lastUnderived.members++;
   if (parent) return;
   current.openPromises++;
   lastUnderived = trace;
@@ -186,7 +194,14 @@ function settled(promise: Traced): void {
   }
   // `Promise.all` wraps a member that is no promise.
   if (lastUnderived === trace) lastUnderived = trace.group;
-  trace.settled = join(current ?? INTERNAL, running?.group === trace ? trace.joined : undefined);
+  const isGroup = running?.group === trace;
+  trace.settled = join(current ?? INTERNAL, isGroup ? trace.joined : undefined);
+  const { route, level } = trace.settled;
+  const isOlder = !trace.isDerived && trace.created.level === level && !trace.created.followsCancellation;
+  if (route && isOlder && trace.consumers > 0) {
+    trace.settled = trace.settled.copy();
+    trace.settled.route = new Route(route, promise, isGroup && trace.members > 1);
+  }
   trace.parent = undefined;
   trace.group = undefined;
 }

@@ -37,6 +37,8 @@ export interface StepOptions extends BranchOptions {
   tool?: string;
   /** The function has no effect, so a backtest may call it. */
   readOnly?: boolean;
+  /** It runs after a cancellation, whichever code calls it. */
+  compensation?: boolean;
   /** The data that the function uses. Without a key, a replay or a backtest gives the call no value of other input. */
   input?: unknown;
 }
@@ -73,6 +75,10 @@ export class Step implements calls.Operation {
 
   get arguments(): unknown {
     return this.options.input;
+  }
+
+  get isCompensation(): boolean | undefined {
+    return this.options.compensation && this.#attempt.lease.isCancelling;
   }
 
   get isBackground(): boolean | undefined {

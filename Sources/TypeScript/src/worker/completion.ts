@@ -53,7 +53,10 @@ export function completionOf(attempt: Attempt, ending: Ending, turn: Turn | unde
 /** Only the stacks: the properties of an HTTP client's error often have its credentials. */
 export function tracebackOf(attempt: Attempt, error: unknown): string {
   const stacks = causesOf(error).map((cause) => (isError(cause) && cause.stack) || messageOf(attempt, cause));
-  return clean(attempt.lease.redact(stacks.join("\nCaused by: ")), TRACEBACK_BYTES);
+  const lines = stacks.join("\nCaused by: ").split("\n");
+  const isOwnFrame = (line: string): boolean =>
+    /^\s+at /.test(line) && (line.includes("/node_modules/amas/") || line.includes("node:internal/"));
+  return clean(attempt.lease.redact(lines.filter((line) => !isOwnFrame(line)).join("\n")), TRACEBACK_BYTES);
 }
 
 function failure(attempt: Attempt, error: unknown): object {

@@ -115,7 +115,8 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     const body = turn ? (branch: Branch): Promise<Value> => turn.watching(() => run(branch)) : run;
     return this.#perform(() => {
       if (typeof action !== "function") throw new NonRetryableError(`ctx.step("${name}", …) needs a function`);
-      operations.checkOptions("ctx.step", options, ["key", "retry", "tool", "readOnly", "input", "background"]);
+      const known = ["key", "retry", "tool", "readOnly", "input", "background", "compensation"];
+      operations.checkOptions("ctx.step", options, known);
       operations.checkOptions("retry", options.retry ?? {}, ["attempts", "backoffSeconds", "maxBackoffSeconds", "on"]);
       return new Step(this.#attempt, labelOf(name), body, options, String(action));
     });

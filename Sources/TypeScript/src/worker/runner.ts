@@ -20,6 +20,7 @@ import { type Agent, checkJob } from "./definitions.ts";
 import { JournalLog, type Logger } from "./log.ts";
 import { ModelCalls } from "./models.ts";
 import { type Place, places } from "./place.ts";
+import { digestOfProgram } from "./program.ts";
 
 const ANNOUNCEMENTS: Record<Ending["kind"], string> = {
   result: "has completed",
@@ -46,6 +47,7 @@ export class Runner {
   readonly host: Host;
   readonly flusher: Flusher;
   readonly #transport: Transport;
+  #program?: string;
   readonly #settings: RunnerSettings;
   readonly #progressLogger: Logger | null;
   #stopTracking?: () => void;
@@ -131,7 +133,10 @@ export class Runner {
       return running?.attempt === attempt && running.branch.level !== attempt.top;
     };
     const agent = this.#settings.agents.get(lease.job.agent);
-    if (lease.job.recorded) attempt.agentCode = digest(String(agent?.run));
+    if (lease.job.recorded && !attempt.version) {
+      this.#program ??= digestOfProgram();
+      attempt.agentCode = digest(this.#program + String(agent?.run));
+    }
     if (lease.job.backtest) attempt.backtest = new Backtest(attempt, agent?.gatewayOnly);
     attempt.top = attempt.openLevel();
     return {

@@ -101,9 +101,11 @@ async def race(ctx):
     return winner
 
 
-@agent()
+@agent(child_task_types=SETTINGS["child_task_types"])
 async def deadline(ctx):
+    child = await ctx.aspawn(ctx.agent.replace("deadline", "mailbox")) if "child" in ctx.parameters["waits"] else ""
     starts = {
+        "child": lambda: ctx.ajoin([child]),
         "delay": lambda: ctx.adelay(ctx.parameters["seconds"]),
         "note": lambda: ctx.areceive("note"),
         "approval": lambda: ctx.aapproval("go"),

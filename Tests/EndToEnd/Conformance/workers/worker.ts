@@ -105,14 +105,22 @@ agent("race", async (ctx) => {
   return winner;
 });
 
-agent<{ seconds: number; waits: ("delay" | "note" | "approval")[] }>("deadline", (ctx) => {
-  const starts = {
-    delay: (): Promise<unknown> => ctx.delay(ctx.parameters.seconds),
-    note: (): Promise<unknown> => ctx.receive("note"),
-    approval: (): Promise<unknown> => ctx.approval("go"),
-  };
-  return Promise.race(ctx.parameters.waits.map((name) => starts[name]().then(() => [name])));
-});
+agent<{ seconds: number; waits: ("child" | "delay" | "note" | "approval")[] }>(
+  "deadline",
+  async (ctx) => {
+    const child = ctx.parameters.waits.includes("child")
+      ? await ctx.spawn(ctx.agent.replace("deadline", "mailbox"))
+      : "";
+    const starts = {
+      child: (): Promise<unknown> => ctx.join([child]),
+      delay: (): Promise<unknown> => ctx.delay(ctx.parameters.seconds),
+      note: (): Promise<unknown> => ctx.receive("note"),
+      approval: (): Promise<unknown> => ctx.approval("go"),
+    };
+    return Promise.race(ctx.parameters.waits.map((name) => starts[name]().then(() => [name])));
+  },
+  { childTaskTypes: settings.child_task_types },
+);
 
 agent("loser", async (ctx) => {
   await Promise.race([ctx.receive("note"), ctx.delay(0.2)]);

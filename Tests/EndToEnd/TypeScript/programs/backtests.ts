@@ -1,6 +1,9 @@
 /** Backtests of generated agents against random changes. The provider answers with the prompt's first letter. */
 
 import assert from "node:assert/strict";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, durableTools, RetryLater, Worker } from "amas";
@@ -244,6 +247,24 @@ test("without gatewayOnly, a checkpoint that does not run hides every change", a
       ["hidden", true],
     );
   }
+});
+
+test("without a version, other code anywhere in the program hides an effect without input", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), "amas-"));
+  t.after(() => rm(directory, { recursive: true }));
+  const pay = (ctx) => ctx.step("pay", effect);
+  async function withWorker(action) {
+    const own = new Worker("edited", { logger: null, graceSeconds: 0 }).agent("edited", pay, { recordDays: 1 });
+    const ended = own.run();
+    return action().finally(() => Promise.all([own.stop(), ended]));
+  }
+  const record = () => client.run("edited").catch(() => sleep(100).then(record));
+  const tasks = [await withWorker(record)];
+  const outcomes = async () => outcomesOf(await withWorker(() => backtest("edited", tasks)));
+  assert.deepEqual(await outcomes(), ["same"]);
+  await writeFile(join(directory, "prices.mjs"), "export const cents = 900;");
+  await import(join(directory, "prices.mjs"));
+  assert.deepEqual(await outcomes(), ["hidden"]);
 });
 
 test("a task takes a named score", async () => {

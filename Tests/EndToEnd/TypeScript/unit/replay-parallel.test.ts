@@ -273,6 +273,86 @@ for (const count of [1, 2]) {
   });
 }
 
+function semaphore(count) {
+  const waiting = [];
+  let free = count;
+  return async (job) => {
+    await (free-- > 0 ? null : new Promise((resolve) => waiting.push(resolve)));
+    try {
+      return await job();
+    } finally {
+      free++;
+      waiting.shift()?.();
+    }
+  };
+}
+
+/** Resolves the caller's promise with that of the job, as p-limit does. */
+function adoptingLimiter(count) {
+  const acquire = semaphore(count);
+  return (job) =>
+    new Promise((resolve) => {
+      acquire(async () => {
+        const result = (async () => job())();
+        resolve(result);
+        await result.catch(() => {});
+      });
+    });
+}
+
+const groups = {
+  all: (items) => Promise.all(items),
+  allSettled: (items) => Promise.allSettled(items),
+  caught: (items) => Promise.all(items.map((item) => item.catch(() => null))),
+};
+for (const createLimiter of [limiter, semaphore, adoptingLimiter]) {
+  for (const [kind, group] of Object.entries(groups)) {
+    test(`after a cancellation, ${createLimiter.name} with ${kind} starts no item of any name`, async () => {
+      const effects = [];
+      const agent = async (ctx) => {
+        const limit = createLimiter(2);
+        const act = (name) => ctx.step(name, () => effects.push(name));
+        const item = async (number) => {
+          await act(`book ${number}`);
+          await ctx.delay(600, { key: number });
+        };
+        const undoing = async (number) => {
+          try {
+            await limit(() => item(number));
+          } catch (error) {
+            if (number < 3) await act(`undo ${number}`);
+            throw error;
+          }
+        };
+        try {
+          await group([1, 2, 3, 4, 5, 6].map(undoing));
+        } finally {
+          await act("undo all");
+          await Promise.all(["a", "b", "c"].map((name) => act(`undo ${name}`)));
+        }
+      };
+      const { run } = await start(agent, {}, { cancelGraceSeconds: 60 });
+      await run.cancel();
+      const undone = ["1", "2", "a", "all", "b", "c"].map((name) => `undo ${name}`);
+      assert.deepEqual(effects.sort(), ["book 1", "book 2", ...undone]);
+    });
+  }
+}
+
+test("a declared compensation runs behind a limiter, and after an error that a helper has caught", async () => {
+  const effects = [];
+  const agent = async (ctx) => {
+    const limit = limiter(1);
+    const succeeds = async () => (await ctx.delay(600).catch(() => false)) !== false;
+    if (!(await succeeds())) await ctx.step("undo", () => effects.push("undo"));
+    const undo = (key) => ctx.step("more", () => effects.push(key), { key, compensation: true });
+    await Promise.all([1, 2].map((key) => limit(() => undo(key))));
+  };
+  const { run } = await start(agent, {}, { cancelGraceSeconds: 60 });
+  await run.cancel();
+  assert.deepEqual(effects, ["undo", 1, 2]);
+});
+
 test("delays that have lost their races do not hold up a message", async () => {
   const agent = (ctx) => Promise.race([...Array.from({ length: 3_000 }, () => ctx.delay(3_600)), ctx.receive("a")]);
   const { run } = await start(agent, { interrupt: "end" });
