@@ -46,9 +46,8 @@ let staticRuntime: [LinkerSetting] = [
         [
             "-static-stdlib", "-lCoreFoundation", "-l_FoundationICU", "-l_FoundationCShims", "-l_FoundationCollections",
             "-lswiftSynchronization",
-            // Nothing looks a symbol of the program up, and relocations are read whole at each start: 10 MiB of file, and 6 of
-            // resident memory. Packed ones take lld, and glibc 2.36.
-            "-use-ld=lld", "-Xlinker", "--no-export-dynamic", "-Xlinker", "-zpack-relative-relocs",
+            // Nothing looks a symbol of the program up. Packed relocations would save memory too, but need glibc 2.36.
+            "-use-ld=lld", "-Xlinker", "--no-export-dynamic",
         ], .when(configuration: .release))
 ]
 

@@ -1,4 +1,4 @@
-"""Packs a directory of wheel data as the platform wheel amas-server. usage: build_wheel.py DATA VERSION OUTPUT"""
+"""Packs a directory of wheel data as the platform wheel amas-server. usage: build_wheel.py DATA VERSION GLIBC OUTPUT"""
 
 import base64
 import hashlib
@@ -15,12 +15,6 @@ SUMMARY: str = "The amas binary: a node and the command line of AMAS, with the l
 EARLIEST_TIME: int = 315_532_800
 
 
-def platform_tag() -> str:
-    """The binary and its libraries need the glibc of the machine that has built them."""
-    major, minor = platform.libc_ver()[1].split(".")[:2]
-    return f"py3-none-manylinux_{major}_{minor}_{platform.machine()}"
-
-
 def add(archive: zipfile.ZipFile, name: str, content: bytes, mode: int = 0o644) -> str:
     """Returns the file's line of RECORD."""
     moment = time.gmtime(max(EARLIEST_TIME, int(os.environ.get("SOURCE_DATE_EPOCH", time.time()))))
@@ -31,9 +25,9 @@ def add(archive: zipfile.ZipFile, name: str, content: bytes, mode: int = 0o644) 
     return f"{name},sha256={digest},{len(content)}\n"
 
 
-def build(data: Path, version: str, output: Path) -> Path:
+def build(data: Path, version: str, glibc: str, output: Path) -> Path:
     name = f"amas_server-{version}"
-    tag = platform_tag()
+    tag = f"py3-none-manylinux_{glibc.replace('.', '_')}_{platform.machine()}"
     metadata = {
         "METADATA": f"Metadata-Version: 2.1\nName: amas-server\nVersion: {version}\nSummary: {SUMMARY}\n",
         "WHEEL": f"Wheel-Version: 1.0\nGenerator: amas\nRoot-Is-Purelib: false\nTag: {tag}\n",
@@ -52,4 +46,4 @@ def build(data: Path, version: str, output: Path) -> Path:
 
 
 if __name__ == "__main__":
-    print(build(Path(sys.argv[1]), sys.argv[2], Path(sys.argv[3])))
+    print(build(Path(sys.argv[1]), sys.argv[2], sys.argv[3], Path(sys.argv[4])))

@@ -15,7 +15,7 @@ CODE = {"code": "print(1)"}
 def test_the_installed_package_is_typed_and_has_no_dependencies():
     assert "site-packages" in amas.__file__
     assert resources.files("amas").joinpath("py.typed").is_file()
-    assert all("; extra == " in requirement for requirement in metadata.requires("amas"))
+    assert all("; extra == " in requirement for requirement in metadata.requires("amas-sdk"))
 
 
 def test_endpoints_come_from_the_environment_and_a_dead_one_is_skipped(cluster, monkeypatch):

@@ -188,7 +188,7 @@ worker.run()`;
           for the queue, and set <code>AMAS_TOKEN</code> to it.
         </li>
         <li>
-          Install the Python package: <code>pip install amas-*.whl</code>
+          Install the Python package: <code>pip install amas_sdk-*.whl</code>
         </li>
         <li>
           <p>
