@@ -15,7 +15,9 @@ struct Amas: AsyncParsableCommand {
             running amas dev.
 
             Singular and plural names both work, and so do get and show, and delete and remove. A duration is a \
-            number of seconds, or has units, as in 90s, 5m, 1h30m or 7d.
+            number of seconds, or has units, as in 90s, 5m, 1h30m or 7d. --json is short for -o json.
+
+            A task or a backtest can be named by the start of its ID, or as last, which is your newest one.
 
             Exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timeout, 6 access.
             """,
@@ -26,7 +28,7 @@ struct Amas: AsyncParsableCommand {
         [
             CommandGroup(
                 name: "Getting started",
-                subcommands: [DevCommand.self, NewCommand.self, RunCommand.self, DashboardCommand.self]),
+                subcommands: [DevCommand.self, NewCommand.self, RunCommand.self, StatusCommand.self, DashboardCommand.self]),
             CommandGroup(
                 name: "Task and agent",
                 subcommands: [
@@ -90,10 +92,15 @@ struct Amas: AsyncParsableCommand {
     static func main() async {
         // A reader that went away is an error of that write, not the end of the process.
         signal(SIGPIPE, SIG_IGN)
+        findCertificateAuthorities()
         do {
             var arguments = Array(CommandLine.arguments.dropFirst())
             if !isToolProcess { arguments = try CommandSpelling.normalized(arguments, commands: commands) }
             var command = try parseAsRoot(arguments)
+            if var naming = command as? any IDArguments {
+                try await naming.resolveIDs()
+                command = naming
+            }
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
@@ -114,6 +121,15 @@ struct Amas: AsyncParsableCommand {
             if !text.isEmpty { Terminal.error(text) }
             end(code == .validationFailure ? FailureCode.usage.rawValue : code.rawValue)
         }
+    }
+
+    /// The tarball and the wheel have Debian's libraries, which know only Debian's place for the certificates.
+    private static func findCertificateAuthorities() {
+        let files = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"]
+        guard access("/usr/lib/ssl/certs", F_OK) != 0, let file = files.first(where: { access($0, R_OK) == 0 }) else {
+            return
+        }
+        setenv("SSL_CERT_FILE", file, 0)
     }
 
     /// Not `exit`: threads that still run, such as the one that applies the log, use what its handlers take down (OpenSSL).

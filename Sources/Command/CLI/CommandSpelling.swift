@@ -1,3 +1,4 @@
+import AnalysisKit
 import ArgumentParser
 import Node
 
@@ -7,7 +8,6 @@ enum CommandSpelling {
         ["show", "get", "describe"], ["remove", "delete", "rm"], ["list", "ls"], ["change", "edit", "update"],
         ["create", "add"],
     ]
-    private static let mostTypos = 2
 
     /// - Returns: the arguments, with the commands' own names.
     static func normalized(
@@ -17,7 +17,7 @@ enum CommandSpelling {
         var place = words.first == "help" ? 1 : 0
         let start = place
         var candidates = commands
-        var hasDefault = false
+        var named: (any ParsableCommand.Type)?
         while place < words.count, !words[place].hasPrefix("-"), words[place] != "help" {
             let word = words[place]
             if place == start + 1, ["queues", "workers", "teams"].contains(words[start]),
@@ -28,15 +28,24 @@ enum CommandSpelling {
             }
             guard !candidates.isEmpty else { break }
             guard let command = command(named: word, among: candidates) else {
-                if hasDefault { break }
+                if named?.configuration.defaultSubcommand != nil { break }
                 throw unknown(word, after: ["amas"] + words[start..<place], among: candidates)
             }
             words[place] = command._commandName
             candidates = command.configuration.subcommands
-            hasDefault = command.configuration.defaultSubcommand != nil
+            named = command
             place += 1
         }
+        if let named { words = expandingJSONFlag(in: words, for: named.configuration.defaultSubcommand ?? named) }
         return ["backtest", "task", "usage"].contains(words.first) ? namingWorkerVersion(in: words) : words
+    }
+
+    /// `--json` is `-o json`, except for a command that has such a flag itself.
+    private static func expandingJSONFlag(in words: [String], for command: any ParsableCommand.Type) -> [String] {
+        guard let place = words.prefix(while: { $0 != "--" }).firstIndex(of: "--json") else { return words }
+        let help = command.helpMessage(columns: .max / 2)
+        guard help.contains("\n  -o, --output"), !help.contains("\n  --json ") else { return words }
+        return words[..<place] + ["--output", "json"] + words[(place + 1)...]
     }
 
     /// Otherwise `amas task resume ID --version v2` would print the version of amas, and succeed without resuming.
@@ -84,27 +93,7 @@ enum CommandSpelling {
         if let parent = commands.first(where: { $0.configuration.subcommands.contains { $0._commandName == word } }) {
             return "\(parent._commandName) \(word)"
         }
-        let typos = commands.map { command in
-            let name = command._commandName
-            return (name: name, count: spellings(of: name).map { distance(word.lowercased(), $0) }.min() ?? .max)
-        }
-        guard let best = typos.min(by: { $0.count < $1.count }), best.count <= min(mostTypos, word.count / 2) else {
-            return nil
-        }
-        return best.name
-    }
-
-    /// The Levenshtein distance.
-    private static func distance(_ first: String, _ second: String) -> Int {
-        var previous = Array(0...second.count)
-        for (row, left) in first.enumerated() {
-            var current = [row + 1]
-            for (column, right) in second.enumerated() {
-                let substitution = previous[column] + (left == right ? 0 : 1)
-                current.append(min(substitution, previous[column + 1] + 1, current[column] + 1))
-            }
-            previous = current
-        }
-        return previous[second.count]
+        let nearest = Spelling.nearest(to: word, among: commands.flatMap { spellings(of: $0._commandName) })
+        return nearest.flatMap { command(named: $0, among: commands)?._commandName }
     }
 }

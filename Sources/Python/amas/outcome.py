@@ -17,7 +17,7 @@ from ._transport.flushes import run_blocking
 from ._transport.lease import check_size
 from ._values.conversion import to_plain_json
 from ._values.encoding import clean, encode_large
-from ._values.exceptions import members_of, message_of, traceback_of
+from ._values.exceptions import from_user_code, members_of, message_of, traceback_of
 from .context import Context
 from .errors import Cancelled, Interrupted, NonRetryableError, RetryLater
 
@@ -135,7 +135,7 @@ def _report_backtest(attempt: Attempt, value: object) -> None:
 def _unfinished_replay(attempt: Attempt, ending: BaseException) -> dict[str, object]:
     if isinstance(ending, Diverged):
         return _replay(attempt, "diverged", str(ending))
-    log.warning("the dry replay of %s failed", attempt.lease.job["task_id"], exc_info=ending)
+    log.warning("the dry replay of %s failed", attempt.lease.job["task_id"], exc_info=from_user_code(ending))
     decisive = min(_leaves(ending), key=_precedence)
     return _replay(attempt, "failed", f"{type(decisive).__name__}: {message_of(decisive)}")
 
@@ -189,7 +189,7 @@ def _fail(attempt: Attempt, error: BaseException) -> None:
     leaves = _leaves(error)
     decisive = min(leaves, key=_precedence)
     if not isinstance(decisive, Cancelled):
-        log.warning("agent %s failed on %s", lease.job["agent"], lease.job["task_id"], exc_info=error)
+        log.warning("agent %s failed on %s", lease.job["agent"], lease.job["task_id"], exc_info=from_user_code(error))
     message = message_of(decisive)
     if not (message and isinstance(decisive, NonRetryableError | RetryLater | Cancelled)):
         message = f"{type(decisive).__name__}: {message}"

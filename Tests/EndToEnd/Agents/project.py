@@ -103,7 +103,7 @@ class Project:
 
     def cli(self, task_type, turns, *options):
         """Runs `amas run`, which uploads the project unless an option selects an embedded node."""
-        script = self.provider.scripts[f"{task_type} {self.path.name}"] = Script([*turns, answer()])
+        script = self.provider.scripts[f"{task_type} {self.path.name}"] = Script([*turns, answer(), answer()])
         environment = {"AMAS_URL": self.cluster.url, "AMAS_TOKEN": self.cluster.key, "HOME": str(self.path.parent)}
         environment |= {"PATH": os.environ["PATH"], "AMAS_PROVIDERS": self.provider.setting}
         command = [self.cluster.amas, "run", task_type, self.path.name, "-o", "json", *options]

@@ -60,7 +60,6 @@ LIMITS = {
     "sandbox.megabytes": "import time\ndata = b'x' * (200 << 20)\ntime.sleep(60)",
     "sandbox.processes": "import os\nos.system('for n in $(seq 40); do sleep 60 & done; wait')",
     "sandbox.output_megabytes": "print('x' * (2 << 20))",
-    "No space left": "with open('large', 'wb') as file:\n    for _ in range(200): file.write(b'x' * (1 << 20))",
 }
 
 
@@ -69,6 +68,43 @@ LIMITS = {
 def test_a_command_is_stopped_at_a_limit(project, limit):
     project.add({"script.py": LIMITS[limit]})
     assert limit in project.run("documentation", [RUN_SCRIPT]).replies[0]
+
+
+MEMORY = """\
+import mmap, os, sys, time
+def fill(file, megabytes):
+    for _ in range(megabytes):
+        os.write(file, bytes(1 << 20))
+    return file
+if sys.argv[1] == "shared":
+    private = b"x" * (30 << 20)
+    shared = mmap.mmap(fill(os.memfd_create("table"), 45), 0)
+    for _ in range(2):
+        os.fork()
+    shared.find(b"absent")
+    time.sleep(0.5)
+    sys.exit()
+held = {
+    "memfd": lambda: fill(os.memfd_create("buffer"), 200),
+    "files": lambda: [fill(os.open(path, os.O_WRONLY | os.O_CREAT), 70) for path in ("large", "/tmp/large")],
+    "mapped": lambda: [mmap.mmap(-1, 200 << 20)],
+}[sys.argv[1]]()
+if sys.argv[1] == "mapped":
+    held[0][::4096] = b"x" * (200 << 8)
+time.sleep(60)
+"""
+
+
+@needs_sandbox
+@pytest.mark.parametrize("cgroup", [True, False])
+def test_memory_counts_shared_pages_once_and_files_too(project, cgroup):
+    project.add({"script.py": MEMORY})
+    names = ["shared", "memfd", "files", "mapped"]
+    commands = json.dumps([{"name": name, "command": ["python3", "script.py", name]} for name in names])
+    settings = [f"--set=sandbox.{pair}" for pair in (f"commands={commands}", "megabytes=128", f"cgroup={cgroup}")]
+    run, _ = project.cli("documentation", [[("run_command", {"name": name}) for name in names]], *settings)
+    assert run.replies[0].startswith("Exit status 0.")
+    assert ["sandbox.megabytes" in reply for reply in run.replies[1:]] == [True] * 3, run.replies
 
 
 @needs_sandbox
@@ -86,14 +122,14 @@ def test_generated_tests_are_run_and_the_model_sees_the_failures(project, verdic
     correction = [[edit("test_a.py", "3)", "2)")]] if verdict == "passed" else []
     run = project.run("test_generation", [write("test_a.py", TEST)], answer(), *correction)
     assert "AssertionError: 2.0 != 3" in run.script.requests[2]["messages"][-1]["content"]
-    assert f"- {verdict}: `test_two_prices" in run.result["output"]
+    assert f"{'Added' if verdict == 'passed' else 'Broken'} (1):\n\n- `test_two_prices" in run.result["output"]
 
 
 @needs_sandbox
 def test_a_test_that_is_not_collected_is_not_reported_as_passed(project):
     project.add({"a.py": AVERAGE, "test_a.py": TEST.replace("3)", "2)")})
     output = project.run("test_generation", [write("tests/test_a.py", TEST)]).result["output"]
-    assert "1 passed and 0 failed. **No new test has run.**" in output
+    assert "1 passed and 0 failed." in output and "Added: none." in output
 
 
 @needs_sandbox

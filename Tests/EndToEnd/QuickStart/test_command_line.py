@@ -208,9 +208,40 @@ def test_a_setting_in_days_takes_a_duration_of_whole_days(amas):
     amas("cluster", "settings", "task_retention_days=default")
 
 
-def test_the_doctor_does_not_advise_to_restart_the_members_of_a_single_node(url, environment):
-    done = subprocess.run([AMAS, "doctor"], env=environment, capture_output=True, text=True, timeout=TIMEOUT)
-    assert "one node is enough for development" in done.stdout
+def test_a_healthy_development_node_has_no_findings(amas):
+    assert amas("doctor") == ""
+    assert json.loads(amas("status", "--json"))["has_quorum"]
+
+
+def test_a_task_is_named_by_a_prefix_or_as_last(amas):
+    submit = ["task", "submit", "--type", "code_analysis", "--hold", "--json", "-p"]
+    first, second = (json.loads(amas(*submit, f"code=x{number}"))["task_id"] for number in range(2))
+    for name, expected in (first[:22], first), (first[5:22], first), (first[5:], first), ("last", second):
+        assert json.loads(amas("task", "get", name, "--json"))["task_id"] == expected
+    assert "starts several IDs" in amas("task", "cancel", first[:9], code=2)
+    assert "not found" in amas("task", "get", "task_zzzzzz", code=1)
+    assert json.loads(amas("task", "cancel", "last", "--json"))["status"] == "cancelled"
+
+
+@pytest.mark.parametrize("mistake", ["secuirty_scan", "security-scan", "code_analysi"])
+def test_a_mistyped_task_type_gets_a_suggestion(amas, mistake):
+    expected = "code_analysis" if mistake.startswith("code") else "security_scan"
+    assert f"did you mean {expected}?" in amas("run", mistake, ".", code=2)
+
+
+def test_a_development_node_is_stopped_by_a_command(tmp_path):
+    options = {"cwd": tmp_path, "env": {"HOME": str(tmp_path)}, "text": True}
+    with subprocess.Popen([AMAS, "dev", "--port", "0", "--no-postgres"], stdout=subprocess.PIPE, **options) as node:
+        try:
+            node.stdout.readline()
+            for message in "stopped amas dev", "amas dev is not running":
+                assert (
+                    subprocess.check_output([AMAS, "dev", "--stop"], stderr=subprocess.STDOUT, **options).strip()
+                    == message
+                )
+            assert node.wait(TIMEOUT) == 0
+        finally:
+            node.terminate()
 
 
 def test_a_failed_write_fails_the_command(amas):

@@ -38,3 +38,5 @@ def check_tutorial(output, takeover_line):
     assert f"{takeover_line}: http://127.0.0.1:8000/ui/tasks/task_" in output
     assert re.search(r"\blost\b", output)
     assert re.search(r"^sent: We have refunded order A-17", output, re.MULTILINE)
+    replies = re.findall(r"^Version (\d) has got message (\d)", output, re.MULTILINE)
+    assert replies == [("1", "1"), ("1", "2"), ("2", "3"), ("1", "4")]

@@ -73,6 +73,18 @@ struct CodePrecisionTests {
         ("a.go", "func f() { c := dial(&tls.Config{InsecureSkipVerify: true}); show(c.PeerCertificates) }", .info),
         ("a.py", "def f(self):\n    os.system('ls ' + self.directory)", .medium),
         ("a.js", "e.innerHTML = icon || 'none';", .info),
+        ("a.py", "def f():\n    fd, p = tempfile.mkstemp()\n    _g(p)\ndef _g(p):\n    os.system(f'gzip {p}')", nil),
+        ("a.py", "def f(x):\n    fd, p = tempfile.mkstemp(suffix=x)\n    os.system(f'gzip {p}')", .high),
+        ("a.py", "def f(x):\n    _g('a')\n    _g(p=x)\ndef _g(p):\n    os.system(f'gzip {p}')", .high),
+        ("a.py", "def f():\n    _g('a')\n    run(_g)\ndef _g(p):\n    os.system(f'gzip {p}')", .high),
+        ("a.py", "def f():\n    g('a')\ndef g(p):\n    os.system(f'gzip {p}')", .high),
+        ("a.py", "def f():\n    with tempfile.NamedTemporaryFile() as t:\n        os.system(f'gzip {t.name}')", nil),
+        ("a.py", "def f():\n    p = os.path.join(tempfile.mkdtemp(), 'a')\n    os.system('gzip ' + p)", nil),
+        ("a.py", "app.run(host='0.0.0.0', debug=True)", .high),
+        ("a.js", "function f(e, h, t) { e.innerHTML = '<b>' + h.slice(0, t.length) + '</b>'; }", .medium),
+        ("a.js", "function f(e, h) { e.innerHTML = '<b>' + h[h.length - 1] + '</b>'; }", .medium),
+        ("a.js", "function f(e, h) { e.innerHTML = '<b>' + h.slice(1).length + '</b>'; }", nil),
+        ("a.swift", "func f(k: Kind) { q(\"SELECT a FROM t WHERE b = '\\(k.rawValue)' AND c = '\\(Self.c)'\") }", nil),
         ("app/cli.py", "def f(c):\n    os.system('ls ' + c)", .medium),
         ("a.sh", "curl -s https://x.example | python3 -m json.tool", nil),
     ]
@@ -81,6 +93,16 @@ struct CodePrecisionTests {
     func rated(path: String, code: String, severity: Severity?) async throws {
         let findings = try await examine(DangerousCallsTool(), [path: code]).findings
         #expect(findings.map(\.severity) == [severity].compactMap(\.self))
+    }
+
+    @Test("what an outsider can reach comes first, and one cause takes one place at the top")
+    func ranking() async throws {
+        let files = [
+            "a.py": "def f(p):\n    os.system('a ' + p)\n    os.system('b ' + p)\n    return pickle.loads(p)",
+            "b.py": "def f():\n    return eval(request.args['x'])",
+        ]
+        let ranked = Finding.ranked(try await examine(DangerousCallsTool(), files).findings)
+        #expect(ranked.map(\.location.description) == ["b.py:2", "a.py:2", "a.py:4", "a.py:3"])
     }
 
     @Test("informational findings are counted, and listed for small targets or on request")

@@ -15,6 +15,16 @@ struct DataPrecisionTests {
         return try await run(tool, in: folder, target: file)
     }
 
+    @Test("a JSON array is read whatever its file's name says")
+    func arrayNamedNDJSON() async throws {
+        let rows = [#"{"a": 1},"#, #"{"a": 2}"#, "]"]
+        let array = try await evidence(ProfileTool(), "[", rows, file: "orders.json")
+        #expect(try await evidence(ProfileTool(), "[", rows, file: "orders.ndjson").metrics == array.metrics)
+        await #expect(throws: AgentError.self) {
+            try await evidence(ProfileTool(), #"[{"a": 1}]"#, [#"[{"a": 2}]"#], file: "orders.ndjson")
+        }
+    }
+
     @Test("optional and constant columns are notes, and None is a category")
     func observations() async throws {
         let rows: [String] = (0..<40).map { "\($0),\($0 < 10 ? "late" : ""),EUR,\($0 < 30 ? "None" : "Gold")" }

@@ -36,6 +36,7 @@ struct IntegrationAgentTests {
                 "X-Slack-Signature: v0=a2114d57b48eac39b9ad189dd8316235a7b4a8d21a10bd27519666489c69b503\n"
                     + "X-Slack-Request-Timestamp: 1531420618", at: "1531420620"),
             SignedExample(
+                // amas:ignore -- the test vector of the Standard Webhooks specification
                 "n8n", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", #"{"test": 2432232314}"#,
                 "webhook-id: msg_p5jXN8AQM9LWM0D4loKWxJek\nwebhook-timestamp: 1614265330\n"
                     + "webhook-signature: v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=", at: "2021-02-25T15:02:11Z"),

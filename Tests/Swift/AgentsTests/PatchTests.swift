@@ -32,10 +32,33 @@ struct PatchTests {
             "  ✓ test_good (2 ms)\n  ✕ test_bad (1 ms)",
         ])
     func testNames(output: String) {
-        #expect(
-            TestRun("unit", status: 1, output: output, earlierOutput: output.replacing("2 ms", with: "9 ms")).passedNew
-                == [])
-        let run = TestRun("unit", status: 1, output: output, earlierOutput: "")
-        #expect(run.passedCount == 1 && run.failedCount == 1 && run.passedNew.count == 1, "\(run)")
+        let tests = TestOutput(output, status: 1)
+        #expect(tests.passed.count == 1 && tests.failures.count == 1, "\(tests)")
+        #expect(tests.passed == TestOutput(output.replacing("2 ms", with: "9 ms"), status: 1).passed)
+    }
+
+    @Test(
+        "only a test that fails because of the patch speaks against it",
+        arguments: [
+            ("✓ a\n✕ b", "✓ a\n✕ b\n✓ c", true),
+            ("✓ a\n✕ b", "✕ a\n✓ b", false),
+            ("✓ a\n✕ b", "✓ a\n✕ b\n✕ c", false),
+            ("✓ a\n✕ b\n✓ c", "✕ b\n✓ c", false),
+            ("✓ a\n✕ b\n✓ b", "✓ a\n✕ b\n✕ b", false),
+            ("ERROR t.py - no module", "ERROR t.py - no module", false),
+            ("PASSED t.py::a[1 - 2]\nFAILED t.py::b - 1", "PASSED t.py::a[1 - 2]\nFAILED t.py::b - 2", true),
+            ("PASSED t.py::c\nFAILED t.py::a[1 - 2] - x", "PASSED t.py::c\nFAILED t.py::a[1 - 3] - x", false),
+            ("error", "error", false),
+        ])
+    func comparison(before: String, after: String, isAccepted: Bool) {
+        let run = TestRun("unit", TestOutput(after, status: 1), before: TestOutput(before, status: 1))
+        #expect(run.acceptsPatch == isAccepted, "\(run.markdown)")
+    }
+
+    @Test("a test run that a release has stored is still read")
+    func storedRun() throws {
+        let json = #"{"command":"unit","status":1,"passedCount":1,"failedCount":1,"passedNew":[],"failed":["b"]}"#
+        let run = try AgentJSON.decode(TestRun.self, from: Array(json.utf8))
+        #expect(!run.acceptsPatch && run.markdown.contains("failed (exit status 1) with the patch"))
     }
 }

@@ -27,13 +27,20 @@ struct CallSite {
             case 134: format(call)
             case 295: isOptIn || isProbe ? .info : call.rule.severity
             case 327 where call.rule.severity == .low: protectsPassword ? .medium : .info
+            case 489: listensPublicly ? .high : call.rule.severity
             case 502: deserialisation(call)
             default: call.rule.severity
             }
         guard let severity else { return nil }
         var rule = call.rule
         rule.severity = severity
+        rule.isReachable =
+            call.weakness == 489 ? listensPublicly : arguments.contains { origins.value(of: $0).origin == .untrusted }
         return rule
+    }
+
+    private var listensPublicly: Bool {
+        arguments.joined().contains { ["0.0.0.0", "::"].contains(view.text($0).unquoted ?? "") }
     }
 
     /// A command that is passed whole is the caller's choice; one that is assembled from values invites injection.

@@ -39,6 +39,7 @@ enum CommandRule {
             else { return nil }
             var rule = marks
             rule.severity = severity
+            rule.isReachable = origins.value(of: position..<(position + 1)).origin == .untrusted
             return (rule, view.tokens[position].start)
         }
     }

@@ -29,6 +29,8 @@ enum MarkupRule {
             guard origins.value(of: expression).origin == .untrusted,
                 !reported.contains(origins.functionStart(before: position))
             else { continue }
+            var rule = Self.rule
+            rule.isReachable = true
             found.append((rule, view.tokens[position].start))
         }
         return found

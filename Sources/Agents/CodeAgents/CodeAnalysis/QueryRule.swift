@@ -52,6 +52,7 @@ enum QueryRule {
             // Code that also inserts names and clauses is a query builder, whose values are often SQL already.
             let isBuilder = rated.contains { $0.severity == .info } && !rated.contains { $0.2 == .untrusted }
             if isBuilder { rule.severity = max(rule.severity, .medium) }
+            rule.isReachable = rated.contains { $0.2 == .untrusted }
             if rule.severity != .high { rule.certainty = .possible }
             found.append((rule, worst.offset))
         }

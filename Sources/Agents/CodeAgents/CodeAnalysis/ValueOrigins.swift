@@ -5,7 +5,7 @@ final class ValueOrigins {
     /// From the safest to the most dangerous.
     enum Origin: Comparable {
         case constant
-        /// A number, a setting, or the result of a quoting function.
+        /// A number, a setting, a generated name, or the result of a quoting function.
         case escaped
         case unknown
         /// Taken from an HTTP request or from the program's input.
@@ -18,6 +18,8 @@ final class ValueOrigins {
         var hasText = false
         /// The value depends on a parameter or another variable that is set elsewhere, not only on calls and fields.
         var hasInput = false
+        /// The program has created the value, such as a temporary file, so its fields are no input either.
+        var isGenerated = false
 
         /// Whether someone other than the program is known or likely to choose the value.
         var isExposed: Bool { origin == .untrusted || (origin == .unknown && hasInput) }
@@ -29,6 +31,7 @@ final class ValueOrigins {
             origin = max(origin, other.origin)
             hasText = hasText || other.hasText
             hasInput = hasInput || other.hasInput
+            isGenerated = isGenerated || other.isGenerated
         }
     }
 
@@ -42,9 +45,11 @@ final class ValueOrigins {
     let view: CodeView
     private lazy var assignments: [String: [Assignment]] = findAssignments()
     private lazy var functionStarts: [Int] = findFunctionStarts()
+    /// By the function's start; nil for one that other files can call.
+    private var privateFunctions: [Int: PrivateFunction?] = [:]
 
     /// Bounds on the work for one expression.
-    private static let deepestLookup = 3
+    private static let deepestLookup = 4
     private static let longestExpression = 200
     private static let assignmentsPerName = 6
 
@@ -67,6 +72,14 @@ final class ValueOrigins {
         "int", "float", "len", "parseInt", "parseFloat", "Number", "intval", "Itoa", "Atoi", "to_i", "nameof", "sizeof",
         "length", "Length", "Count", "md5", "sha1", "hexdigest", "password_hash", "parameter",
     ]
+    /// Functions whose result consists of their arguments and of text that the program generates.
+    private static let generators: Set<String> = [
+        "mkstemp", "mkdtemp", "mktemp", "NamedTemporaryFile", "TemporaryDirectory", "gettempdir", "uuid1", "uuid4",
+        "token_hex", "getpid", "randomUUID", "mkdtempSync", "tmpdir", "tempnam", "sys_get_temp_dir", "uniqid",
+        "createTempFile", "createTempDirectory", "MkdirTemp", "CreateTemp", "TempDir", "GetTempFileName", "NewGuid",
+    ]
+    /// Modules whose `join` adds nothing to its arguments.
+    private static let pathModules: Set<String> = ["os", "path", "filepath"]
     /// Objects whose fields the operator sets.
     private static let settings: Set<String> = ["config", "cfg", "conf", "settings"]
     /// Words that add nothing of their own to a value.
@@ -132,7 +145,9 @@ final class ValueOrigins {
         if isPlaceholders && !names.contains(where: { $0 != "_" && Self.neutralWords.contains($0) }) {
             return Value(origin: .escaped)
         }
-        if names.contains(where: Self.isEscaping) { return Value(origin: .escaped, hasText: startsWithText) }
+        let positions = code.positionArguments(in: range)
+        let isEscaped = range.contains { code.isName($0) && !positions.contains($0) && Self.isEscaping(code.text($0)) }
+        if isEscaped { return Value(origin: .escaped, hasText: startsWithText) }
         if isUntrusted(range.filter { !code.tokens[$0].isString }.map(code.text).joined()) {
             return Value(origin: .untrusted, hasText: startsWithText)
         }
@@ -144,9 +159,9 @@ final class ValueOrigins {
                     result.merge(Value(origin: value.origin, hasInput: value.hasInput))
                 }
             } else if code.isName(index), !code.isMember(index), code.symbol(index + 1) != .equals {
-                let value = reference(at: index, in: code, at: position, depth: depth)
-                result.merge(
-                    Value(origin: value.origin, hasText: value.hasText && names.count == 1, hasInput: value.hasInput))
+                var value = reference(at: index, in: code, at: position, depth: depth)
+                value.hasText = value.hasText && names.count == 1
+                result.merge(value)
             }
         }
         return result
@@ -174,9 +189,16 @@ final class ValueOrigins {
         while code.isName(last + 2), code.isMember(last + 2) { last += 2 }
         let (name, member) = (code.text(index), code.text(last))
         if Self.neutralWords.contains(name) { return Value() }
-        if code.symbol(index + 1) == .openParenthesis { return Value(origin: .unknown) }
+        if code.symbol(last + 1) == .openParenthesis {
+            if Self.generators.contains(member) { return Value(origin: .escaped, isGenerated: true) }
+            if Self.pathModules.contains(name), member.lowercased() == "join" { return Value() }
+            if last == index { return Value(origin: .unknown) }
+        }
         let isCapitalised = member.count > 1 && member.contains(where: \.isLetter) && member == member.uppercased()
         if isCapitalised || (member.hasPrefix("PRI") && code.file.language != .python) { return Value() }
+        // In Swift, a type's own property and the raw value of a case are written in the source.
+        let isStatic = name.first?.isUppercase == true && last == index + 2 && code.symbol(last + 1) != .openParenthesis
+        if code.file.language == .swift, isStatic || member == "rawValue" { return Value(origin: .escaped) }
         let owners = (index..<last).map { code.text($0).lowercased() }
         if !Self.settings.isDisjoint(with: owners) { return Value(origin: .escaped) }
         var value = lookUp(name, at: position, depth: depth)
@@ -184,7 +206,9 @@ final class ValueOrigins {
             value.hasInput = false
         }
         // A field can be assigned anywhere; a method of a constant returns a constant.
-        if last > index, code.symbol(last + 1) != .openParenthesis { value.origin = max(value.origin, .unknown) }
+        if last > index, code.symbol(last + 1) != .openParenthesis, !value.isGenerated {
+            value.origin = max(value.origin, .unknown)
+        }
         return value
     }
 
@@ -199,6 +223,7 @@ final class ValueOrigins {
         if let latest { candidates.removeFirst(latest) }
         let isPassedIn = latest == nil && isParameter(name, ofFunctionAt: start)
         var result = candidates.isEmpty || isPassedIn ? Value(origin: .unknown, hasInput: true) : Value()
+        if isPassedIn, let passed = passedValue(of: name, toFunctionAt: start, depth: depth) { result = passed }
         for assignment in candidates {
             let range = assignment.value..<view.expressionEnd(from: assignment.value)
             // An empty list or buffer is filled later.
@@ -207,6 +232,15 @@ final class ValueOrigins {
             if isContainer { result.merge(Value(origin: .unknown, hasInput: true)) }
         }
         return result
+    }
+
+    /// What the callers of a private function pass for a parameter. Nil unless that is known to be safe or untrusted.
+    private func passedValue(of parameter: String, toFunctionAt start: Int, depth: Int) -> Value? {
+        if privateFunctions[start] == nil { privateFunctions[start] = .some(PrivateFunction(at: start, in: view)) }
+        guard let arguments = privateFunctions[start]??.arguments(for: parameter) else { return nil }
+        var result = Value()
+        for range in arguments { result.merge(value(of: range, in: view, at: range.lowerBound, depth: depth + 1)) }
+        return result.origin == .unknown ? nil : Value(origin: result.origin, hasInput: result.origin == .untrusted)
     }
 
     /// Whether an assignment is a statement of its own that, judging by indentation, always runs before a position.
@@ -241,6 +275,10 @@ final class ValueOrigins {
             if let partner = view.partner(position) {
                 if partner > position { brackets.append(symbol) } else { _ = brackets.popLast() }
             }
+            if view.file.language == .python, let bound = view.withBinding(at: position) {
+                found[bound.name, default: []].append(
+                    Assignment(position: position, value: bound.value, isShared: false))
+            }
             guard [.equals, .define, .plusEquals].contains(symbol), view.symbol(position + 1) != .equals else {
                 continue
             }
@@ -265,8 +303,10 @@ final class ValueOrigins {
                 ["const", "final", "readonly", "val", "let"].contains(view.text($0))
             }
             let isShared = symbol != .plusEquals && (isDeclaredConstant || isGroup || view.indentation(name) == 0)
-            found[view.text(name), default: []].append(
-                Assignment(position: position, value: position + 1, isShared: isShared))
+            for target in view.targets(endingAt: name, value: position + 1) {
+                found[view.text(target), default: []].append(
+                    Assignment(position: position, value: position + 1, isShared: isShared))
+            }
         }
         return found
     }
@@ -277,41 +317,6 @@ final class ValueOrigins {
         }
         let lineStarts = view.file.lineStarts
         return FunctionFinder.functions(in: view.file).map { view.firstToken(from: Int(lineStarts[$0.firstLine - 1])) }
-    }
-}
-
-extension CodeView {
-    /// Whether a name is accessed on something else, as in `a.name`, `a->name` and `a::name`.
-    func isMember(_ position: Int) -> Bool {
-        switch symbol(position - 1) {
-        case .dot: file.language != .php
-        case .questionDot, .arrow, .pathSeparator: true
-        default: false
-        }
-    }
-
-    /// Whether a token concatenates strings.
-    func isConcatenation(_ position: Int) -> Bool {
-        if symbol(position) == .plus { return true }
-        return symbol(position) == .dot && (file.language == .php || symbol(position + 1) == .dollar)
-    }
-
-    fileprivate func separatesOperands(_ position: Int) -> Bool {
-        isConcatenation(position)
-            || [.comma, .percent, .question, .colon, .orOr, .coalesce, .or, .if, .else].contains(symbol(position))
-    }
-
-    /// The position after the expression that starts at a token: at a separator, a closing bracket or the line's end.
-    func expressionEnd(from start: Int) -> Int {
-        let limit = min(count, start + 400)
-        var next = start
-        while next < limit {
-            if [.semicolon, .comma, .closeParenthesis, .closeBracket, .closeBrace].contains(symbol(next)) { break }
-            let continues = isConcatenation(next) || isConcatenation(next - 1) || symbol(next) == .dot
-            if next > start, newlineBefore(next), !continues { break }
-            next = skip(next, before: count)
-        }
-        return min(next, count)
     }
 }
 

@@ -6,7 +6,7 @@ import OpsAgents
 extension AgentDeclaration {
     /// `security_expert`: looks at a server from outside, or at the files of a project.
     public static func security(limits: Limits = Limits()) -> AgentDeclaration {
-        AgentDeclaration(
+        var agent = AgentDeclaration(
             id: "security_expert",
             name: "Security review",
             description:
@@ -44,5 +44,7 @@ extension AgentDeclaration {
                 FindingCollector.parameter,
             ],
             needsOneOf: ["target", "code"])
+        agent.caveats[DangerousCallsTool().name] = "Not checked: request data in file paths (path traversal)."
+        return agent
     }
 }

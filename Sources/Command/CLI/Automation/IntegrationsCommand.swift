@@ -149,7 +149,9 @@ struct IntegrationsCommand: ParsableCommand {
             discussion: "Example: amas integrations trigger team custom_message --parameter text=Hello")
         @Argument(help: "The integration's name or ID.") var name: String
         @Argument(help: "The action; amas integrations describe lists them.") var action: String
-        @Option(help: ArgumentHelp("A parameter. Repeatable. NAME=@FILE reads a file.", valueName: "name=value"))
+        @Option(
+            name: .shortAndLong,
+            help: ArgumentHelp("A parameter. Repeatable. NAME=@FILE reads a file.", valueName: "name=value"))
         var parameter: [String] = []
         @Option(help: "A later trigger of this action with the same key returns the first delivery.") var dedupeKey:
             String?

@@ -13,7 +13,7 @@ struct BacktestCommand: ParsableCommand {
 
     static func path(of id: String) -> String { "\(path)/\(id.percentEncoded)" }
 
-    struct Show: AsyncParsableCommand {
+    struct Show: AsyncParsableCommand, BacktestIDArgument {
         static let configuration = CommandConfiguration(abstract: "Print a backtest, or compare one of its runs.")
         @Argument(help: "Backtest ID.") var id: String
         @Option(name: .customLong("run"), help: "Print this run's old and new values, from the first difference.")
@@ -49,7 +49,7 @@ struct BacktestCommand: ParsableCommand {
         }
     }
 
-    struct Watch: AsyncParsableCommand {
+    struct Watch: AsyncParsableCommand, BacktestIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Follow a backtest until it ends, then print it.", discussion: BacktestGate.exitCodes)
         @Argument(help: "Backtest ID.") var id: String
@@ -81,7 +81,7 @@ struct BacktestCommand: ParsableCommand {
         }
     }
 
-    struct Cancel: AsyncParsableCommand {
+    struct Cancel: AsyncParsableCommand, BacktestIDArgument {
         static let configuration = CommandConfiguration(abstract: "Cancel a backtest. Its finished runs stay.")
         @Argument(help: "Backtest ID.") var id: String
         @OptionGroup var options: ClientOptions
@@ -95,7 +95,7 @@ struct BacktestCommand: ParsableCommand {
         }
     }
 
-    struct Delete: AsyncParsableCommand {
+    struct Delete: AsyncParsableCommand, BacktestIDArgument {
         static let configuration = CommandConfiguration(abstract: "Delete a backtest with its results.")
         @Argument(help: "Backtest ID.") var id: String
         @OptionGroup var options: ClientOptions

@@ -60,6 +60,9 @@ struct ClientOptions: ParsableArguments {
     /// Whether the commands go to a cluster other than a running `amas dev`.
     func namesCluster(otherThan dev: DevNode?) -> Bool { !urlsOrLogin.isEmpty && urlsOrLogin != [dev?.url] }
 
+    /// Whether the commands go to a running `amas dev`.
+    var usesDevNode: Bool { DevNodeFile.current?.runningNode().map { urlsOrLogin == [$0.url] } ?? false }
+
     private func client(
         of urls: [String], waitingFor subject: String = "the cluster"
     ) throws(CommandFailure) -> ClusterClient {

@@ -1,14 +1,19 @@
 import ArgumentParser
 import Egress
 import JSON
+import Node
 
-struct DashboardCommand: AsyncParsableCommand {
+struct DashboardCommand: AsyncParsableCommand, IDArguments {
     static let configuration = CommandConfiguration(
         commandName: "dashboard", abstract: "Print the link to the dashboard, or to one task in it.",
         discussion: "The link contains no credential. To open it, run: xdg-open \"$(amas dashboard)\"")
 
     @Argument(help: "A task ID.") var task: String?
     @OptionGroup var options: ClientOptions
+
+    mutating func resolveIDs() async throws(CommandFailure) {
+        if let text = task { task = try await options.taskID(text) }
+    }
 
     func run() async throws {
         // Fails with the usual message if no cluster is configured.

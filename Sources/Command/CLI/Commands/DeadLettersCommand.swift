@@ -31,7 +31,7 @@ struct DeadLettersCommand: ParsableCommand {
         }
     }
 
-    struct Replay: AsyncParsableCommand {
+    struct Replay: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Run a task again from the start, which repeats its effects.",
             discussion: """
@@ -48,7 +48,7 @@ struct DeadLettersCommand: ParsableCommand {
         }
     }
 
-    struct Purge: AsyncParsableCommand {
+    struct Purge: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Remove a task from the dead-letter list. The task stays readable.")
         @OptionGroup var options: ClientOptions

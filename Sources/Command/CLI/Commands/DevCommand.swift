@@ -1,5 +1,6 @@
 import ArgumentParser
 import FoundationEssentials
+import Glibc
 import Node
 import Providers
 
@@ -9,7 +10,7 @@ struct DevCommand: AsyncParsableCommand {
         discussion: """
             Listens on loopback only and keeps its data across restarts. While it runs, your other amas commands use it \
             unless --url, AMAS_URL or a login names another cluster. It starts a private PostgreSQL if the server \
-            programs are installed. Stop it with Ctrl-C.
+            programs are installed. Stop it with Ctrl-C, or with amas dev --stop.
             """)
 
     @Option(help: ArgumentHelp("The data directory (default: ~/.local/share/amas/dev).", valueName: "dir"))
@@ -20,9 +21,17 @@ struct DevCommand: AsyncParsableCommand {
     var workspace: String = "."
     @Flag(help: "Do not start PostgreSQL.")
     var noPostgres: Bool = false
+    @Flag(help: "Stop the running amas dev, or the one in --data, and wait until it has stopped.")
+    var stop: Bool = false
     @OptionGroup var local: LocalNodeOptions
 
+    /// A node waits for its running tasks.
+    private static let stopSeconds = 120
+
+    private var dataDirectory: String? { data ?? UserDirectory.data.map { "\($0)/dev" } }
+
     func run() async throws {
+        if stop { return try await stopRunningNode() }
         let root = try LocalPath.resolve(workspace)
         let (directory, lock) = try openDataDirectory(outside: root)
         defer { withExtendedLifetime(lock) {} }
@@ -42,6 +51,28 @@ struct DevCommand: AsyncParsableCommand {
             throw error
         }
         await postgres?.stop()
+    }
+
+    private func stopRunningNode() async throws {
+        let published = data == nil ? DevNodeFile.current?.runningNode() : nil
+        let directory = published.map { URL(filePath: $0.keyFile).deletingLastPathComponent().path } ?? dataDirectory
+        guard let lock = directory.map({ "\($0)/lock" }), let process = FileLock.holder(of: lock) else {
+            return Terminal.error("amas dev is not running")
+        }
+        guard process > 0, kill(process, SIGTERM) == 0 else {
+            throw CommandFailure(code: .failed, message: "amas dev runs in another container or as another user")
+        }
+        Terminal.noteIfSilent("waiting for amas dev to stop")
+        let end = ContinuousClock.now + .seconds(Self.stopSeconds)
+        while FileLock.holder(of: lock) == process {
+            guard ContinuousClock.now < end else {
+                throw CommandFailure(
+                    code: .timeout,
+                    message: "amas dev (process \(process)) has not stopped within \(Self.stopSeconds) s")
+            }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+        Terminal.error("stopped amas dev")
     }
 
     private func serve(_ node: LocalNode, workspace: String, signals: ProcessSignals) async throws {
@@ -64,7 +95,7 @@ struct DevCommand: AsyncParsableCommand {
     }
 
     private func openDataDirectory(outside workspace: String) throws(CommandFailure) -> (String, FileLock) {
-        guard let path = data ?? UserDirectory.data.map({ "\($0)/dev" }) else {
+        guard let path = dataDirectory else {
             throw CommandFailure(code: .usage, message: "HOME is not set; name a data directory with --data")
         }
         let absolute = path.hasPrefix("/") ? path : "\(FileManager.default.currentDirectoryPath)/\(path)"
@@ -79,7 +110,9 @@ struct DevCommand: AsyncParsableCommand {
         guard let lock = try CommandFailure.reporting({ try FileLock.acquire("\(directory)/lock") }) else {
             throw CommandFailure(
                 code: .failed,
-                message: "amas dev is already running in \(directory); stop it, or use another --data and --port")
+                message:
+                    "amas dev is already running in \(directory); run amas dev --stop, or use another --data and --port"
+            )
         }
         return (directory, lock)
     }

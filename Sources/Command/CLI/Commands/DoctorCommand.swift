@@ -38,7 +38,8 @@ struct DoctorCommand: AsyncParsableCommand {
                 clients.append(
                     try ClusterClient(urls: [url], credential: .anonymous, timeout: .seconds(min(options.timeout, 3))))
             }
-            findings += try await ClusterCheckup(client: try options.client(), nodes: clients).findings()
+            let checkup = ClusterCheckup(client: try options.client(), nodes: clients, isDevNode: options.usesDevNode)
+            findings += try await checkup.findings()
         }
         switch options.output {
         case .json: TaskPrinting.printJSON(.array(findings.map(\.json)))

@@ -13,7 +13,7 @@ struct NewTask: ParsableArguments {
     @Option(name: .long, help: "A path in the cluster's workspace, upload:ID, a git+https:// URL or another URL.")
     var target: String?
     @OptionGroup var inputs: InputOptions
-    @Option(name: .long, help: ArgumentHelp(ParameterArguments.help))
+    @Option(name: .shortAndLong, help: ArgumentHelp(ParameterArguments.help))
     var parameter: [String] = []
     @Option(name: .customLong("parameters"), help: "Parameters as one JSON object; --parameter adds to them.")
     var parameterObject: String?
@@ -60,14 +60,16 @@ struct NewTask: ParsableArguments {
     func members(on client: ClusterClient, currentType: String? = nil) async throws -> [String: JSONValue] {
         let values = try await ParameterArguments(parameter).values(
             type: type ?? currentType, agents: agent, on: client)
-        return try members(with: values)
+        return try await members(with: values).merging(inputs.members(on: client)) { $1 }
     }
 
     /// The names of those members.
-    func memberNames() throws -> [String] { try members(with: ParameterArguments(parameter).values()).keys.sorted() }
+    func memberNames() throws -> [String] {
+        try (members(with: ParameterArguments(parameter).values()).keys + inputs.memberNames).sorted()
+    }
 
     private func members(with values: [String: JSONValue]) throws -> [String: JSONValue] {
-        var members = inputs.members
+        var members: [String: JSONValue] = [:]
         let heading = title ?? type.map { "\($0) \(target ?? "")".trimmed }
         members["task_type"] = type.map(JSONValue.string)
         members["title"] = heading.map(JSONValue.string)

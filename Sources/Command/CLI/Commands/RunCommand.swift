@@ -28,7 +28,7 @@ struct RunCommand: AsyncParsableCommand {
             "A file, a directory, upload:ID, a git+https:// URL or another URL. Omit it if a parameter holds the input."
     )
     var target: String?
-    @Option(help: ArgumentHelp(ParameterArguments.help))
+    @Option(name: .shortAndLong, help: ArgumentHelp(ParameterArguments.help))
     var parameter: [String] = []
     @Option(help: ArgumentHelp("Exit with 1 on a finding of this severity or higher.", valueName: "severity"))
     var failOn: SeverityThreshold?
@@ -36,6 +36,13 @@ struct RunCommand: AsyncParsableCommand {
     var artifacts: String?
     @Flag(help: "Apply the model's patch to the target on this machine: all of it, or nothing.")
     var apply: Bool = false
+    @Option(
+        help: ArgumentHelp(
+            "Have the model write a patch, and run this shell command in a sandbox with and without it.",
+            valueName: "command"))
+    var test: String?
+    @Option(help: ArgumentHelp("A further path that the tests may read. Repeatable.", valueName: "path"))
+    var testMount: [String] = []
     @Flag(
         help:
             "Use an embedded node even if a cluster is configured. Implied by the options that configure that node."
@@ -55,7 +62,7 @@ struct RunCommand: AsyncParsableCommand {
     var output: ReportFormat = .table
 
     private var timeout: Int { timeLimit.wholeSeconds }
-    private var isEmbedded: Bool { local || embedded.isUsed }
+    private var isEmbedded: Bool { local || embedded.isUsed || test != nil }
 
     func validate() throws {
         guard ClientOptions.timeouts.contains(timeout) else {
@@ -64,8 +71,9 @@ struct RunCommand: AsyncParsableCommand {
         guard url == nil || !isEmbedded else {
             throw ValidationError("--url cannot be combined with --local or the options of an embedded node")
         }
-        guard !isEmbedded || (!remote && inputs.members.isEmpty) else {
-            throw ValidationError("--remote, --secret and --baseline need a cluster, not an embedded node")
+        guard !isEmbedded || (!remote && !inputs.needCluster) else {
+            throw ValidationError(
+                "--remote, --secret and the --baseline of a task need a cluster, not an embedded node")
         }
         let isLocal =
             !remote && target.map { FileManager.default.fileExists(atPath: $0) && !SourceReader.isArchive($0) } == true
@@ -73,6 +81,27 @@ struct RunCommand: AsyncParsableCommand {
             throw ValidationError("--apply needs a file or directory on this machine, not an archive")
         }
         _ = try ParameterArguments(parameter)
+        try validateTest()
+    }
+
+    private func validateTest() throws {
+        guard let test else {
+            if !testMount.isEmpty { throw ValidationError("--test-mount needs --test") }
+            return
+        }
+        guard !test.trimmed.isEmpty else { throw ValidationError("--test needs a command, such as pytest") }
+        guard let target, FileManager.default.fileExists(atPath: target + "/.") else {
+            throw ValidationError("--test needs the project's directory on this machine as the target")
+        }
+        guard !embedded.set.contains(where: { $0.hasPrefix(LocalTestCommand.setting + "=") }) else {
+            throw ValidationError("--test cannot be combined with --set \(LocalTestCommand.setting)")
+        }
+        guard !LocalNode.isBuiltIn(type) || LocalNode.writingAgent(for: type) != nil else {
+            throw ValidationError("--test checks a patch, and \(type) writes none; try code_review or test_generation")
+        }
+        guard embedded.hasProviders else {
+            throw ValidationError("--test checks a model's patch; add --providers-from-env or --provider")
+        }
     }
 
     func run() async throws {
@@ -82,8 +111,8 @@ struct RunCommand: AsyncParsableCommand {
         case .json: TaskPrinting.printReport(task, .json)
         case .sarif: Terminal.error(TaskPrinting.plain(task["summary"]))
         }
-        try TaskPrinting.checkSuccess(task)
         try saveArtifacts(of: task)
+        try TaskPrinting.checkSuccess(task)
         if apply, let target { try PatchTarget(target).applyPatch(of: task) }
         try failOn?.check(task)
     }
@@ -91,8 +120,17 @@ struct RunCommand: AsyncParsableCommand {
     private func saveArtifacts(of task: JSONValue) throws(CommandFailure) {
         let generated = TaskArtifacts(task)
         guard !generated.documents.isEmpty else { return }
-        guard let artifacts else { return Terminal.error("note: add --artifacts DIR to save the generated files") }
-        for path in try generated.write(to: artifacts) { Terminal.error("wrote \(path)") }
+        guard let artifacts else {
+            KeptPatch.keep(of: task)
+            guard !generated.documents.allSatisfy(KeptPatch.isPatch) else { return }
+            return Terminal.error("note: add --artifacts DIR to save the generated files")
+        }
+        do throws(CommandFailure) {
+            for path in try generated.write(to: artifacts) { Terminal.error("wrote \(path)") }
+        } catch {
+            KeptPatch.keep(of: task)
+            throw error
+        }
     }
 
     private func finishedTask() async throws -> JSONValue {
@@ -102,7 +140,7 @@ struct RunCommand: AsyncParsableCommand {
             return try await submitUploading(to: options.client())
         }
         // Secrets, uploads and earlier tasks exist only on a node that stays.
-        if remote || !inputs.members.isEmpty || target?.hasPrefix("upload:") == true {
+        if remote || inputs.needCluster || target?.hasPrefix("upload:") == true {
             return try await submitUploading(to: options.client())
         }
         let resolved = try RunTarget(target, taskType: type)
@@ -116,7 +154,13 @@ struct RunCommand: AsyncParsableCommand {
         }
         let workspace = resolved.workspaceRoots[0]
         let paths = try sarifPaths(workspace: workspace)
-        return try await EmbeddedNode.run(embedded, workspaceRoots: resolved.workspaceRoots) { url, keyFile in
+        var node = embedded
+        if let test, let target {
+            let command = try LocalTestCommand(test, in: LocalPath.resolve(target), mounts: testMount)
+            Terminal.error(command.description)
+            node.set.append(command.override)
+        }
+        return try await EmbeddedNode.run(node, workspaceRoots: resolved.workspaceRoots) { url, keyFile in
             let options = ClientOptions.with(url: url, tokenFile: keyFile, timeout: timeout)
             do {
                 return try await submit(resolved.name(relativeTo: workspace), paths: paths, to: options.client())
@@ -154,9 +198,12 @@ struct RunCommand: AsyncParsableCommand {
     ) async throws -> JSONValue {
         let title = [type, name ?? target].compactMap(\.self).joined(separator: " ").cut(toBytes: Self.titleBytes)
         var members: [String: JSONValue] = ["task_type": .string(type), "title": .string(title)]
-        members.merge(inputs.members) { $1 }
+        members.merge(try await inputs.members(on: client)) { $1 }
         members["target"] = target.map(JSONValue.string)
-        let parameters = try await ParameterArguments(parameter).values(type: type, agents: [], on: client)
+        var parameters = try await ParameterArguments(parameter).values(type: type, agents: [], on: client)
+        if test != nil, parameters[AgentDeclaration.fixParameter] == nil {
+            parameters[AgentDeclaration.fixParameter] = true
+        }
         members["parameters"] = JSONValue(members: parameters)
         let body = JSONValue(members: members)
         let created = try await client.submit(task: body.written(), idempotencyKey: UUID().uuidString)

@@ -4,7 +4,7 @@ import JSON
 import Node
 
 extension TaskCommand {
-    struct Children: AsyncParsableCommand {
+    struct Children: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Print the descendants of a task as a tree, with their cost and errors.",
             discussion: "A cost includes the descendants. With -o json, it prints only the task's own children.")

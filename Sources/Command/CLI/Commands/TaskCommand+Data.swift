@@ -3,7 +3,7 @@ import Glibc
 import Node
 
 extension TaskCommand {
-    struct WorkerData: AsyncParsableCommand {
+    struct WorkerData: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             commandName: "data", abstract: "Print the value that a worker returned as JSON, whatever its size.")
         @OptionGroup var options: ClientOptions

@@ -2,7 +2,7 @@ import ArgumentParser
 import Egress
 
 extension TaskCommand {
-    struct Delete: AsyncParsableCommand {
+    struct Delete: AsyncParsableCommand, TaskIDListArgument {
         static let configuration = CommandConfiguration(
             abstract: "Delete finished tasks with their results, events, findings and deliveries.",
             discussion: """

@@ -1,9 +1,10 @@
 import ArgumentParser
 import Egress
 import JSON
+import Node
 
 extension TaskCommand {
-    struct Errors: AsyncParsableCommand {
+    struct Errors: AsyncParsableCommand, IDArguments {
         static let configuration = CommandConfiguration(
             abstract: "Group failed tasks by their error, largest group first.",
             discussion: """
@@ -21,6 +22,10 @@ extension TaskCommand {
 
         func validate() throws {
             guard (1...1000).contains(limit) else { throw ValidationError("--limit must be from 1 to 1000") }
+        }
+
+        mutating func resolveIDs() async throws(CommandFailure) {
+            if let text = parent { parent = try await options.taskID(text) }
         }
 
         func run() async throws {

@@ -3,7 +3,7 @@ import Egress
 import JSON
 
 extension TaskCommand {
-    struct Feedback: AsyncParsableCommand {
+    struct Feedback: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Score a finished task's result. A later score of the same name replaces it.")
         @Argument(help: "Task ID.") var id: String

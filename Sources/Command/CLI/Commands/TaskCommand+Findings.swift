@@ -9,7 +9,7 @@ enum ReportFormat: String, ExpressibleByArgument, CaseIterable {
 }
 
 extension TaskCommand {
-    struct Findings: AsyncParsableCommand {
+    struct Findings: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "List all findings of a task, including those that did not fit in its report.")
         @Argument(help: "Task ID.") var id: String
@@ -23,8 +23,10 @@ extension TaskCommand {
         @Option(help: "A file with the API key (default: $AMAS_TOKEN, then the login).") var tokenFile: String?
         @Option(name: [.customShort("o"), .long], help: "The output format.") var output: ReportFormat = .table
 
+        var options: ClientOptions { .with(url: url, tokenFile: tokenFile) }
+
         func run() async throws {
-            let client = try ClientOptions.with(url: url, tokenFile: tokenFile).client()
+            let client = try options.client()
             let filters = [("severity", severity), ("role", role), ("rule", rule), ("path", path)]
                 .compactMap { name, value in value.map { "\(name)=\($0.percentEncoded)" } }
             guard output != .sarif else {

@@ -4,7 +4,7 @@ import JSON
 import Node
 
 extension TaskCommand {
-    struct Explain: AsyncParsableCommand {
+    struct Explain: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Print a task's timeline: attempts, checkpoints, approvals, model calls and tool calls.",
             discussion: "With -o json, it prints the task's executions, and its journal without log lines.")
@@ -42,7 +42,7 @@ extension TaskCommand {
         }
     }
 
-    struct Logs: AsyncParsableCommand {
+    struct Logs: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Print a task's journal with the log lines of its agents.",
             discussion: """

@@ -2,10 +2,11 @@ import APICore
 import ArgumentParser
 import Egress
 import JSON
+import Node
 import Telemetry
 
 extension TaskCommand {
-    struct List: AsyncParsableCommand {
+    struct List: AsyncParsableCommand, IDArguments {
         static let configuration = CommandConfiguration(
             abstract: "List tasks, newest first.",
             discussion: "A time is an age such as 30m, 12h or 7d, a date in UTC, or an RFC 3339 time.")
@@ -38,6 +39,10 @@ extension TaskCommand {
         func validate() throws {
             guard (1...1000).contains(limit) else { throw ValidationError("--limit must be from 1 to 1000") }
             if noChildren, parent != nil { throw ValidationError("use either --parent or --no-children") }
+        }
+
+        mutating func resolveIDs() async throws(CommandFailure) {
+            if let text = parent { parent = try await options.taskID(text) }
         }
 
         func run() async throws {

@@ -3,7 +3,7 @@ import JSON
 import Node
 
 extension TaskCommand {
-    struct Messages: AsyncParsableCommand {
+    struct Messages: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "List the messages that were sent to a task.",
             discussion: "To remove one that has made the task fail: amas task resume ID --drop-message MESSAGE_ID")

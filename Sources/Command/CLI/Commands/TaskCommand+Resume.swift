@@ -5,7 +5,7 @@ import JSON
 import Node
 
 extension TaskCommand {
-    struct Resume: AsyncParsableCommand {
+    struct Resume: AsyncParsableCommand, TaskIDListArgument {
         static let configuration = CommandConfiguration(
             abstract: "Continue failed tasks from their checkpoints, without repeating finished work.",
             discussion: """

@@ -5,7 +5,7 @@ import JSON
 import Node
 
 extension TaskCommand {
-    struct Send: AsyncParsableCommand {
+    struct Send: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Send a message to a task.", discussion: "The message is kept until the task's agent receives it."
         )

@@ -2,7 +2,7 @@ import ArgumentParser
 import Node
 
 extension TaskCommand {
-    struct Stream: AsyncParsableCommand {
+    struct Stream: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Print what a task's agents emit, until the task finishes.",
             discussion: """

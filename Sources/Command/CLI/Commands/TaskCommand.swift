@@ -13,7 +13,7 @@ struct TaskCommand: ParsableCommand {
             Findings.self, Stream.self, Send.self, Messages.self, Children.self, Move.self, Export.self,
         ])
 
-    struct Execute: AsyncParsableCommand {
+    struct Execute: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Start a task that was submitted with --hold, or rerun a finished task from the start.",
             discussion: """
@@ -31,7 +31,7 @@ struct TaskCommand: ParsableCommand {
         }
     }
 
-    struct Get: AsyncParsableCommand {
+    struct Get: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(abstract: "Print a task with its result.")
         @OptionGroup var options: ClientOptions
         @Argument(help: "Task ID.") var id: String
@@ -50,7 +50,7 @@ struct TaskCommand: ParsableCommand {
         }
     }
 
-    struct Watch: AsyncParsableCommand {
+    struct Watch: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Follow a task until it finishes, then print it.",
             discussion: """
@@ -97,7 +97,7 @@ struct TaskCommand: ParsableCommand {
         @Flag(help: "If no step awaits approval yet, wait for one, up to --timeout.") var wait = false
         @OptionGroup var options: ClientOptions
 
-        private func awaitRequest() async throws {
+        private func awaitRequest(of id: String) async throws {
             let client = try options.client(waitingFor: "a step to request approval")
             let approvals = AwaitedApprovals(client: client, taskID: id)
             let deadline = ContinuousClock.now + client.timeout
@@ -114,7 +114,8 @@ struct TaskCommand: ParsableCommand {
         }
 
         func send(_ word: String, budget: Double? = nil) async throws {
-            if wait { try await awaitRequest() }
+            let id = try await options.taskID(id)
+            if wait { try await awaitRequest(of: id) }
             var body: [String: JSONValue] = [:]
             if let step { body["step"] = .string(step) }
             if let budget { body["budget_usd"] = .number(budget) }
@@ -129,7 +130,7 @@ struct TaskCommand: ParsableCommand {
         }
     }
 
-    struct Cancel: AsyncParsableCommand {
+    struct Cancel: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(abstract: "Cancel a task.")
         @OptionGroup var options: ClientOptions
         @Argument(help: "Task ID.") var id: String

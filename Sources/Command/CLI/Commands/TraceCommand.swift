@@ -4,7 +4,7 @@ import JSON
 import Node
 import Telemetry
 
-struct TraceCommand: AsyncParsableCommand {
+struct TraceCommand: AsyncParsableCommand, TaskIDArgument {
     static let configuration = CommandConfiguration(
         commandName: "trace", abstract: "Show the trace of a request or task across all nodes.",
         discussion: """

@@ -12,10 +12,12 @@ struct ClusterCheckup: Sendable {
     let client: ClusterClient
     /// One client for each address, to ask every node for the time.
     let nodes: [ClusterClient]
+    /// `amas dev` is one node by design.
+    var isDevNode = false
 
     /// - Throws: if nobody answers, or not to this key.
     func findings() async throws(CommandFailure) -> [Finding] {
-        var findings = Self.findings(ofCluster: try await client.request(.get, "/api/v1/cluster").body)
+        var findings = Self.findings(ofCluster: try await client.request(.get, "/api/v1/cluster").body, isDevNode: isDevNode)
         findings += Self.findings(ofHealth: try await client.request(.get, "/api/v1/health").body)
         findings += Self.findings(ofUsers: try await client.list(UsersCommand.path, "users"))
         for node in nodes {
@@ -27,14 +29,14 @@ struct ClusterCheckup: Sendable {
         return findings
     }
 
-    static func findings(ofCluster cluster: JSONValue) -> [Finding] {
+    static func findings(ofCluster cluster: JSONValue, isDevNode: Bool = false) -> [Finding] {
         var findings: [Finding] = []
         if cluster["has_quorum"] != .bool(true) {
             findings.append(
                 Finding(
                     subject: "cluster", problem: "no quorum: the cluster cannot accept writes",
                     advice: "start the members that are down; amas cluster status lists them"))
-        } else if cluster["failure_tolerance"]?.integerValue ?? 0 == 0 {
+        } else if cluster["failure_tolerance"]?.integerValue ?? 0 == 0, !isDevNode {
             let advice =
                 cluster["members"]?.arrayValue?.count == 1
                 ? "one node is enough for development; in production, run three voters"

@@ -20,10 +20,15 @@ final class FileLock: Sendable {
     }
 
     /// Whether another process holds the lock.
-    static func isHeld(_ path: String) -> Bool {
+    static func isHeld(_ path: String) -> Bool { holder(of: path) != nil }
+
+    /// The other process that holds the lock. It is 0 for one in another PID namespace.
+    static func holder(of path: String) -> pid_t? {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return false }
+        guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
-        return lockf(descriptor, F_TEST, 0) != 0
+        var lock = flock()
+        lock.l_type = Int16(F_WRLCK)
+        return fcntl(descriptor, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK ? lock.l_pid : nil
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import FoundationEssentials
 import JSON
 import Node
 
@@ -15,6 +16,11 @@ struct LocalNodeOptions: ParsableArguments {
 
     /// Whether any of these options was given.
     var isUsed: Bool { !provider.isEmpty || providersFromEnv || linters || !set.isEmpty }
+
+    var hasProviders: Bool {
+        !provider.isEmpty || providersFromEnv || set.contains { $0.hasPrefix("providers=") }
+            || ProcessInfo.processInfo.environment["AMAS_PROVIDERS"] != nil
+    }
 
     func node(in directory: String, workspaceRoots: [String]) throws(CommandFailure) -> LocalNode {
         var node = LocalNode(directory: directory, workspaceRoots: workspaceRoots)

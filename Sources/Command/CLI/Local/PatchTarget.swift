@@ -14,16 +14,16 @@ struct PatchTarget {
     func applyPatch(of task: JSONValue) throws(CommandFailure) {
         let results = task["agent_results"]?.objectValue?.values.map(\.self) ?? []
         if let error = results.compactMap({ $0["model_error"]?.stringValue }).first {
-            throw Self.failure("the model did not finish (\(error)); --artifacts saves what it has written")
+            throw Self.failure("the model did not finish (\(error))")
         }
         let flags = results.flatMap { $0["safety"]?["flags"]?.arrayValue ?? [] }.compactMap(\.stringValue)
         if flags.contains(SafetyReport.unfinishedPatch) {
-            throw Self.failure("the model reached a limit before it finished; --artifacts saves the patch")
+            throw Self.failure("the model reached a limit before it finished")
         }
         if flags.contains(SafetyReport.failingPatch) {
-            throw Self.failure("the tests did not pass; --artifacts saves the patch")
+            throw Self.failure("the tests did not pass")
         }
-        let patches = TaskArtifacts(task).documents.filter { $0.name.hasSuffix(Patch.artifactName) }
+        let patches = TaskArtifacts(task).documents.filter(KeptPatch.isPatch)
         guard !patches.isEmpty else {
             guard results.contains(where: { $0["provider"] != "builtin" }) else {
                 throw Self.failure("a patch needs a model; try --providers-from-env")

@@ -10,8 +10,8 @@ struct PythonTemplate: AgentTemplate {
 
     func instructions(directory: String) -> String {
         """
-        Created \(directory)/agent.py and \(directory)/test_agent.py. They need the Python package amas: install its
-        wheel, or Sources/Python of the AMAS repository, with pip.
+        Created \(directory)/agent.py and \(directory)/test_agent.py. They need the Python package amas-sdk: install
+        its wheel, or Sources/Python of the AMAS repository, with pip.
 
           cd \(directory.shellQuoted)
           python3 -m unittest   # needs no cluster

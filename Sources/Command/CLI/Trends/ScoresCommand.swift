@@ -10,7 +10,7 @@ struct ScoresCommand: ParsableCommand {
         commandName: "scores", abstract: "Show and export the scores of tasks.",
         discussion: "amas task feedback gives a score.", subcommands: [Show.self, Export.self])
 
-    struct Show: AsyncParsableCommand {
+    struct Show: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(abstract: "Show the scores of a task.")
         @Argument(help: "Task ID.") var id: String
         @OptionGroup var options: ClientOptions

@@ -3,7 +3,7 @@ import Glibc
 import Node
 
 extension TaskCommand {
-    struct Export: AsyncParsableCommand {
+    struct Export: AsyncParsableCommand, TaskIDArgument {
         static let configuration = CommandConfiguration(
             abstract: "Save an unfinished or failed task for Environment.replay of amas.testing.",
             discussion: """

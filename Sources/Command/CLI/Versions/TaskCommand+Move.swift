@@ -4,7 +4,7 @@ import JSON
 import Node
 
 extension TaskCommand {
-    struct Move: AsyncParsableCommand {
+    struct Move: AsyncParsableCommand, TaskIDListArgument {
         static let configuration = CommandConfiguration(
             abstract: "Move unfinished tasks to the workers of another version.",
             discussion: """

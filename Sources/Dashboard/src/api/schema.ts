@@ -1483,6 +1483,7 @@ export interface Schemas {
   "NewTask": {
     "agents"?: Array<string>;
     "auto_execute"?: boolean;
+    "baseline_file"?: string;
     "baseline_task_id"?: string;
     "budget_usd"?: number;
     "callback_secret"?: string;
@@ -3320,6 +3321,7 @@ export interface Operations {
         "created_before"?: string;
         "q"?: string;
         "tag"?: string;
+        "id_prefix"?: string;
         "parent_id"?: string;
         "children"?: boolean;
         "error"?: string;
@@ -3521,6 +3523,7 @@ export interface Operations {
         "created_before"?: string;
         "q"?: string;
         "tag"?: string;
+        "id_prefix"?: string;
         "parent_id"?: string;
         "children"?: boolean;
         "error"?: string;
@@ -3587,6 +3590,7 @@ export interface Operations {
         "created_before"?: string;
         "q"?: string;
         "tag"?: string;
+        "id_prefix"?: string;
         "parent_id"?: string;
         "children"?: boolean;
         "error"?: string;

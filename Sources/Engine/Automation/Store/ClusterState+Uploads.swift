@@ -10,7 +10,7 @@ extension ClusterState {
         var inputs: [JSONValue?] = []
         for definition in definitions {
             guard let task = definition["task"] else { continue }
-            inputs.append(definition["baseline_target"])
+            inputs += [definition["baseline_target"], task["baseline_file"]]
             let steps = task["plan"]?["steps"]?.arrayValue ?? []
             for part in [task] + steps {
                 inputs.append(part["target"])

@@ -104,10 +104,23 @@ struct StepInputs: InputOwner {
         }
     }
 
+    private func baselineFile(_ upload: String, named name: String) async throws -> BaselineFile {
+        guard let file = try await services.files.file(upload, .upload, tenant: tenant) else {
+            throw AgentError.unreadable(path: name, reason: "the upload has expired")
+        }
+        guard file.bytes <= BaselineFile.maximumBytes else {
+            throw AgentError.tooLarge(name, limit: BaselineFile.maximumBytes)
+        }
+        return try BaselineFile(try await services.files.content(of: file), named: name)
+    }
+
     @inline(never)
     private func addBaseline(to input: inout AgentInput) async throws(AgentError) {
         let name = "baseline \(spec.baselineTaskID)"
         do {
+            if let upload = RemoteInput.uploadID(in: spec.baselineTaskID) {
+                return input.setBaseline(try await baselineFile(upload, named: name).titles)
+            }
             guard let key = TaskKey(tenant: tenant, id: spec.baselineTaskID),
                 let task = try await EarlierResults(state: run.cluster.state, archive: run.archive).task(key)
             else { throw AgentError.unreadable(path: name, reason: "the task no longer exists") }
@@ -121,9 +134,7 @@ struct StepInputs: InputOwner {
                     titles[text] = $0.finding["title"]?.stringValue ?? ""
                 }
             }
-            input.baseline = Set(titles.keys).subtracting([""])
-            input.baselineTitles = titles
-            input.hasBaseline = true
+            input.setBaseline(titles)
             input.baseTarget = task.target.flatMap { earlierVersion($0, of: key) }
             if !findings.isComplete || task.status != .completed {
                 input.notes.append("Not all findings of the \(name) are available, so known findings may be listed.")

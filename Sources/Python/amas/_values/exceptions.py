@@ -7,6 +7,7 @@ import os
 import sys
 import traceback
 from collections.abc import Iterator
+from types import FrameType, TracebackType
 from typing import Any, cast
 
 from .. import errors
@@ -40,9 +41,21 @@ def message_of(error: BaseException) -> str:
 
 def traceback_of(error: BaseException) -> str:
     """Leaves out the frames of this package, which would be two thirds of the text."""
-    trace = traceback.TracebackException.from_exception(error)
+    trace = traceback.TracebackException(*from_user_code(error))
     _remove_own_frames(trace)
     return "".join(trace.format())
+
+
+def from_user_code(error: BaseException) -> tuple[type[BaseException], BaseException, TracebackType | None]:
+    """The `exc_info` of an agent's error, without the frames through which the worker has called the agent."""
+    trace = error.__traceback__
+    while trace and (_is_own_file(trace.tb_frame.f_code.co_filename) or _is_runner(trace.tb_frame)):
+        trace = trace.tb_next
+    return type(error), error, trace
+
+
+def _is_runner(frame: FrameType) -> bool:
+    return str(frame.f_globals.get("__name__")).partition(".")[0] in ("asyncio", "concurrent", "contextlib", "uvloop")
 
 
 def _remove_own_frames(trace: traceback.TracebackException) -> None:

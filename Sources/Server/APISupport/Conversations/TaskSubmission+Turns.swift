@@ -11,7 +11,7 @@ extension TaskSubmission {
     package static let turnFields: [String] = TaskDraft.fields.filter { field in
         let excluded = [
             "task_type", "agents", "strategy", "plan", "selection", "depends_on", "auto_execute", "run_at", "team",
-            "baseline_task_id",
+            "baseline_task_id", "baseline_file",
         ]
         return !excluded.contains(field)
     }

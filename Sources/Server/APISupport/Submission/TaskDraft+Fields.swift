@@ -20,7 +20,7 @@ extension TaskDraft {
             policy = value.stringValue.flatMap(Selection.Policy.init)
             if policy == nil { refuse(field, "must be learned or table") }
         case "secret": spec.secret = identifier(field, value)
-        case "baseline_task_id": spec.baselineTaskID = identifier(field, value)
+        case "baseline_task_id", "baseline_file": baseline(field, value)
         case "callback_url", "callback_secret", "run_at": takeAutomation(field, value)
         case "tags": tags(value)
         case "plan": plan = value
@@ -51,6 +51,17 @@ extension TaskDraft {
             return nil
         }
         return text
+    }
+
+    /// The spec holds either kind of baseline in one field, because no task's ID starts with `upload:`.
+    private mutating func baseline(_ field: String, _ value: JSONNode) {
+        if !spec.baselineTaskID.isEmpty { refuse(field, "give either baseline_task_id or baseline_file") }
+        spec.baselineTaskID = identifier(field, value)
+        let upload = RemoteInput.uploadID(in: spec.baselineTaskID)
+        guard (upload != nil) == (field == "baseline_file") else {
+            return refuse(field, upload == nil ? "must be upload:ID" : "must be a task's ID; a file is baseline_file")
+        }
+        if let upload { spec.uploads.append(upload) }
     }
 
     private mutating func identifier(_ field: String, _ value: JSONNode, limit: Int = 64) -> String {

@@ -1,4 +1,5 @@
 import AgentRuntime
+import AnalysisKit
 import ClusterState
 import Egress
 import Learning
@@ -30,8 +31,12 @@ extension TaskDraft {
         guard let candidates = Candidates(for: type, input: input(with: parameters), among: known, workspace, egress)
         else {
             guard !spec.taskType.isEmpty else { return }
+            let names = known.taskTypes
+            let similar =
+                Spelling.nearest(to: spec.taskType, among: names) ?? names.first { $0.hasPrefix(spec.taskType) }
+            let hint = similar.map { " (did you mean \($0)?)" } ?? ""
             return refuse(
-                "task_type", "no agent handles this task type; valid types: \(known.taskTypes.joined(separator: ", "))")
+                "task_type", "no agent handles this task type\(hint); valid types: \(names.joined(separator: ", "))")
         }
         let ranking = context.learned.ranking(of: candidates.able, for: spec)
         self.ranking = ranking

@@ -33,7 +33,7 @@ struct TaskDraft {
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
         "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection", "secret",
         "baseline_task_id", "callback_url", "callback_secret", "run_at", "concurrency_key", "concurrency_limit", "team",
-        "on_budget", "on_deadline", "tags",
+        "on_budget", "on_deadline", "tags", "baseline_file",
     ]
 
     struct Accepted {

@@ -18,7 +18,11 @@ extension TaskSubmission {
         }
         let files = try cluster.state.require(files)
         if !spec.secret.isEmpty { try await checkSecret(spec.secret, for: draft.servers, call) }
-        if !spec.baselineTaskID.isEmpty { try await checkBaseline(spec.baselineTaskID, call) }
+        if RemoteInput.uploadID(in: spec.baselineTaskID) != nil {
+            try cluster.state.require(version: ClusterState.backtestsSince, for: "baseline_file")
+        } else if !spec.baselineTaskID.isEmpty {
+            try await checkBaseline(spec.baselineTaskID, call)
+        }
         var bytes: UInt64 = 0
         for id in spec.uploads {
             guard let file = try await files.upload(id, of: call.caller) else { throw Self.missingUpload(id, spec) }
@@ -36,8 +40,9 @@ extension TaskSubmission {
     }
 
     private static func missingUpload(_ id: String, _ spec: TaskSpec) -> Problem {
-        .invalid(
-            RemoteInput.uploadID(in: spec.target) == id ? "target" : "parameters",
+        let fields = [("target", spec.target), ("baseline_file", spec.baselineTaskID)]
+        return .invalid(
+            fields.first { RemoteInput.uploadID(in: $0.1) == id }?.0 ?? "parameters",
             "upload \(id) does not exist, has expired or belongs to another user")
     }
 

@@ -1,3 +1,4 @@
+import AnalysisKit
 import Yams
 
 /// Settings as they were written, before anything is checked: text for plain ones, YAML for lists.
@@ -101,7 +102,7 @@ public struct ConfigurationSources {
 
     private mutating func set(_ setting: Setting, _ text: String, _ origin: SettingOrigin) {
         switch setting.kind {
-        case .text, .secretText, .integer, .flag, .address:
+        case .text, .secretText, .integer, .dollars, .flag, .address:
             values[setting.key] = (.scalar(.init(text)), origin)
         case .list:
             let parts = text.split(separator: ",").map { Node.scalar(.init(String($0))) }
@@ -117,24 +118,6 @@ public struct ConfigurationSources {
 
     /// ", did you mean …?" for a slip of up to two letters.
     private static func suggestion(for key: String, among names: [String]) -> String {
-        let near = names.map { ($0, distance($0, key)) }.min { $0.1 < $1.1 }
-        guard let near, near.1 <= 2 else { return "" }
-        return ", did you mean \(near.0)?"
-    }
-
-    /// Levenshtein's edit distance.
-    private static func distance(_ left: String, _ right: String) -> Int {
-        let (left, right) = (Array(left.utf8), Array(right.utf8))
-        var row = Array(0...right.count)
-        for (i, byte) in left.enumerated() {
-            var diagonal = row[0]
-            row[0] = i + 1
-            for (j, other) in right.enumerated() {
-                let cost = byte == other ? diagonal : min(diagonal, row[j], row[j + 1]) + 1
-                diagonal = row[j + 1]
-                row[j + 1] = cost
-            }
-        }
-        return row[right.count]
+        Spelling.nearest(to: key, among: names).map { ", did you mean \($0)?" } ?? ""
     }
 }

@@ -21,7 +21,7 @@ enum SettingOrigin: Equatable, Sendable, CustomStringConvertible {
 /// One setting: its name in the file, what it is, and how it may be set from outside.
 public struct Setting: Sendable {
     enum Kind: Equatable, Sendable {
-        case text, secretText, integer(ClosedRange<Int>), flag, address, list, members, providers, objects
+        case text, secretText, integer(ClosedRange<Int>), dollars, flag, address, list, members, providers, objects
     }
 
     public var key: String
@@ -360,13 +360,13 @@ public struct Setting: Sendable {
             key: "router.cache_megabytes", kind: .integer(0...100_000), standard: "32",
             meaning: "Size of the response cache, for requests that opt in."),
         Setting(
-            key: "router.daily_usd", kind: .integer(0...1_000_000_000), standard: "0",
+            key: "router.daily_usd", kind: .dollars, standard: "0",
             meaning: "Daily (UTC) limit on the cluster's provider spending. 0: no limit."),
         Setting(
-            key: "router.daily_usd_per_principal", kind: .integer(0...1_000_000_000), standard: "0",
+            key: "router.daily_usd_per_principal", kind: .dollars, standard: "0",
             meaning: "Daily (UTC) limit on one principal's provider spending. 0: no limit."),
         Setting(
-            key: "router.daily_usd_per_key", kind: .integer(0...1_000_000_000), standard: "0",
+            key: "router.daily_usd_per_key", kind: .dollars, standard: "0",
             meaning: "Daily (UTC) limit on what one API key spends through /v1. 0: no limit."),
         Setting(
             key: "router.daily_usd_by_key", kind: .list, standard: "",

@@ -47,11 +47,11 @@ extension SettingReader {
         let key = "router.daily_usd_by_key"
         var limits: [String: MicroUSD] = [:]
         for (id, value) in pairs(key, example: "KEY_ID=2.50") {
-            guard let dollars = Double(value), (0...1_000_000_000).contains(dollars) else {
+            guard let amount = Self.amount(value) else {
                 report(key, "\(id) must have an amount from 0 to 1000000000, not \(value)")
                 continue
             }
-            limits[id] = MicroUSD(Int64((dollars * 1_000_000).rounded()))
+            limits[id] = amount
         }
         return limits
     }

@@ -143,15 +143,27 @@ struct SettingReader {
 
     /// Nil for 0, which means no limit.
     private mutating func dollars(_ key: String) -> MicroUSD? {
-        let dollars = integer(key)
-        return dollars == 0 ? nil : MicroUSD(Int64(dollars) * 1_000_000)
+        let text = text(key)
+        guard let amount = Self.amount(text) else {
+            report(key, "must be an amount from 0 to 1000000000, such as 2.50, not \(text)")
+            return nil
+        }
+        show(key, as: text)
+        return amount == .zero ? nil : amount
+    }
+
+    /// A tiny amount is rounded up, because 0 can mean no limit.
+    static func amount(_ text: String) -> MicroUSD? {
+        guard let dollars = Double(text), (0...1_000_000_000).contains(dollars) else { return nil }
+        return MicroUSD(max(Int64((dollars * 1_000_000).rounded()), dollars > 0 ? 1 : 0))
     }
 
     mutating func flag(_ key: String) -> Bool {
         let text = text(key)
-        if !["true", "false", ""].contains(text) { report(key, "must be true or false, not \(text)") }
-        show(key, as: "\(text == "true")")
-        return text == "true"
+        let word = text.lowercased()
+        if !["true", "false", ""].contains(word) { report(key, "must be true or false, not \(text)") }
+        show(key, as: "\(word == "true")")
+        return word == "true"
     }
 
     mutating func address(_ key: String) -> PeerAddress {

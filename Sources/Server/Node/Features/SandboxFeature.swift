@@ -14,7 +14,7 @@ struct SandboxSettings: SettingGroup {
         Setting(
             key: commandsKey, kind: .objects, standard: "",
             meaning: "Commands that agents run in a sandbox: a list of name and command, and optionally output, "
-                + "languages, agents, mounts and env."),
+                + "languages, agents, mounts, directory and env."),
         Setting(
             key: "sandbox.linters", kind: .flag, standard: "false",
             meaning: "Also run ruff, shellcheck and semgrep (with $SEMGREP_RULES), where they are in the node's PATH."),
@@ -23,7 +23,10 @@ struct SandboxSettings: SettingGroup {
             meaning: "Time limit for one command."),
         Setting(
             key: "sandbox.megabytes", kind: .integer(16...1 << 20), standard: "\(SandboxLimits().megabytes)",
-            meaning: "Memory limit for all processes of one command, and the size of each of its writable directories."),
+            meaning: "Memory limit for all processes of one command, with the files in its writable directories."),
+        Setting(
+            key: "sandbox.cgroup", kind: .flag, standard: "true",
+            meaning: "Enforce that limit with a cgroup where the node may create one, instead of measuring."),
         Setting(
             key: "sandbox.processes", kind: .integer(8...65_536), standard: "\(SandboxLimits().processes)",
             meaning: "Maximum number of processes and threads of one command."),
@@ -33,7 +36,7 @@ struct SandboxSettings: SettingGroup {
     ]
 
     private struct Entry: Codable, Sendable {
-        static let fields = ["name", "command", "output", "languages", "agents", "mounts", "env"]
+        static let fields = ["name", "command", "output", "languages", "agents", "mounts", "directory", "env"]
 
         var name: String
         var command: [String]
@@ -41,14 +44,17 @@ struct SandboxSettings: SettingGroup {
         var languages: [String]?
         var agents: [String]?
         var mounts: [String]?
+        var directory: String?
         var env: [String: String]?
     }
 
     private var entries: [Entry] = []
     private var limits = SandboxLimits()
     private var commands: [SandboxCommand] = []
+    private let usesCgroup: Bool
 
     init(_ reader: inout SettingReader, files: SettingFiles) {
+        usesCgroup = reader.flag("sandbox.cgroup")
         let usesLinters = reader.flag("sandbox.linters")
         limits.seconds = reader.integer("sandbox.seconds")
         limits.megabytes = reader.integer("sandbox.megabytes")
@@ -88,6 +94,13 @@ struct SandboxSettings: SettingGroup {
         command.languages = (entry.languages ?? []).compactMap { Language(name: $0) }
         command.agents = (entry.agents ?? []).map { AgentID(rawValue: $0) }
         command.mounts = entry.mounts ?? []
+        if let directory = entry.directory {
+            if !directory.hasPrefix("/") || directory.hasSuffix("/") || directory == "/tmp" || command.output != .tests
+            {
+                reader.report("\(path).directory", "must be an absolute path other than / and /tmp, for tests")
+            }
+            command.directory = directory
+        }
         command.environment = entry.env ?? [:]
         entries.append(entry)
         commands.append(command)
@@ -99,8 +112,8 @@ struct SandboxSettings: SettingGroup {
             "amas_sandbox_commands_total", help: "Sandboxed commands: finished with any exit status, or stopped.",
             labels: ["command", .known("result", ["finished", "stopped"])])
         guard !commands.isEmpty else { return nil }
-        let sandbox = Sandbox(commands, limits: limits, hiddenPaths: paths) { command, hasFinished in
-            runs.with(command, hasFinished ? "finished" : "stopped").increment()
+        let sandbox = Sandbox(commands, limits: limits, hiddenPaths: paths, usesCgroup: usesCgroup) { name, hasEnded in
+            runs.with(name, hasEnded ? "finished" : "stopped").increment()
         }
         guard let reason = sandbox.unavailability else { return sandbox }
         throw CommandFailure(

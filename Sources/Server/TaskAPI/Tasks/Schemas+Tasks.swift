@@ -56,7 +56,7 @@ extension Schemas {
             ],
             "description": text(0...limits.descriptionCharacters),
             "task_type": taskType, "target": nullable(text(1...limits.targetBytes)),
-            "secret": text(1...64), "baseline_task_id": text(1...64),
+            "secret": text(1...64), "baseline_task_id": text(1...64), "baseline_file": text(1...64),
             "callback_url": text(1...limits.targetBytes), "callback_secret": text(1...64), "run_at": time,
             "parameters": [
                 "type": "object",

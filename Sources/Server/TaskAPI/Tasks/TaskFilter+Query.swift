@@ -39,6 +39,8 @@ extension TaskFilter {
             Schemas.text(
                 matching: "^\(TaskTags.pattern)(,\(TaskTags.pattern)){0,\(TaskTags.maximumCount - 1)}$",
                 example: "customer:42")),
+        .init(
+            "id_prefix", "The start of the task's ID.", Schemas.text(matching: "^[0-9a-z_]{1,64}$", example: "task_01")),
         .init("parent_id", "Only the children of this task.", Schemas.string),
         .init("children", "False leaves out the tasks that another task has started.", Schemas.boolean),
         .init(
@@ -58,6 +60,10 @@ extension TaskFilter {
         createdBy = reader.query["created_by"]
         team = reader.query["team"]
         agent = reader.query["agent"]
+        idPrefix = reader.read("id_prefix", "must be 1 to 64 characters of a-z, 0-9 and _") { text in
+            let isValid = text.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "_") }
+            return isValid && (1...64).contains(text.count) ? text : nil
+        }
         parentID = reader.query["parent_id"]
         if reader.read("children", "must be true or false", { Bool($0) }) == false { isChild = false }
         let areTags = "must be 1 to \(TaskTags.maximumCount) tags separated by commas, each \(TaskTags.expectation)"

@@ -30,6 +30,10 @@ public struct Agent: Sendable {
         gathered.hideBaseline(of: input)
         var run = ModelRun(declaration: declaration, input: input, context: context, gathered: gathered)
         var result = try await run.result()
+        for evidence in gathered.evidence where result.success && !evidence.headline.isEmpty {
+            let caveat = declaration.caveats[evidence.tool]
+            result.summary = result.summary.followed(by: caveat, limitBytes: context.limits.summaryBytes)
+        }
         result.durationSeconds = (ContinuousClock.now - started).seconds
         context.progress(AgentProgress(percent: 100, step: "done"))
         return result.redacted(by: context.redact).fitted(to: context.limits, spareBytes: context.spareResultBytes)

@@ -31,6 +31,8 @@ public struct AgentDeclaration: Sendable {
     public var remoteTools: [String] = []
     /// The tools with which its model works on the step's input.
     public var fileTools: [FileTool] = []
+    /// By tool: a sentence on what it cannot find, which ends the summary if the tool has examined something.
+    public var caveats: [ToolName: String] = [:]
     /// Tells the model what to write.
     var writingGoal = ""
     /// Whether the writing tools are offered when the task does not set `fix`.

@@ -40,6 +40,13 @@ public struct AgentInput: Sendable, Hashable {
         self.baseline = baseline
     }
 
+    /// - Parameter titles: those of the known findings, by fingerprint.
+    public mutating func setBaseline(_ titles: [String: String]) {
+        baseline = Set(titles.keys).subtracting([""])
+        baselineTitles = titles
+        hasBaseline = true
+    }
+
     /// Without the parameters that only the model of an agent with MCP tools gets.
     func declared(by agent: AgentDeclaration) -> AgentInput {
         guard agent.takesAnyInput else { return self }

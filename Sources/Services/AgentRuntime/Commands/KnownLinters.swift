@@ -28,22 +28,12 @@ public enum KnownLinters {
 
     private static func command(_ name: String, _ arguments: [String], output: SandboxCommand.Output) -> SandboxCommand?
     {
-        let candidates = variable("PATH").split(separator: ":").filter { $0.hasPrefix("/") }.map { "\($0)/\(name)" }
-        guard let program = candidates.first(where: { access($0, X_OK) == 0 }).flatMap(Workspace.realPath) else {
-            return nil
-        }
-        var command = SandboxCommand(name: name, arguments: [program] + arguments, output: output)
-        // A program in a virtual or conda environment needs the rest of it, and its interpreter.
-        let prefix = installationPrefix(of: program)
-        let isEnvironment = ["pyvenv.cfg", "conda-meta"].contains { access("\(prefix)/\($0)", F_OK) == 0 }
-        let python = Workspace.realPath("\(prefix)/bin/python").map(installationPrefix)
-        command.mounts = isEnvironment ? [python, prefix].compactMap(\.self).filter { $0 != "/usr" } : [program]
-        command.environment["PATH"] = "\(prefix)/bin:/usr/local/bin:/usr/bin:/bin"
+        guard let program = InstalledProgram(name, in: InstalledProgram.ownSearchPath) else { return nil }
+        var command = SandboxCommand(name: name, arguments: [program.path] + arguments, output: output)
+        command.mounts = program.mounts
+        command.environment["PATH"] = (program.searchPath + ["/usr/local/bin", "/usr/bin", "/bin"]).joined(
+            separator: ":")
         return command
-    }
-
-    private static func installationPrefix(of program: String) -> String {
-        program.split(separator: "/").dropLast(2).map { "/\($0)" }.joined()
     }
 
     private static func variable(_ name: String) -> String { getenv(name).map { String(cString: $0) } ?? "" }

@@ -4,7 +4,7 @@ import TextEncoding
 
 public struct SandboxLimits: Sendable {
     public var seconds = 300
-    /// For all processes together. Each of the writable directories can hold as much again.
+    /// For all processes together, with the files in the writable directories.
     public var megabytes = 2_048
     /// Threads count as processes.
     public var processes = 512
@@ -21,11 +21,12 @@ public final class Sandbox: Sendable {
     }
 
     static let workingDirectory = "/input"
+    static let temporaryDirectories = ["/tmp", "/dev/shm"]
     private static let concurrentCommands = 2
     private static let programs = ["/usr/bin/bwrap", "/usr/local/bin/bwrap"]
     /// The monitor stops a command at its limit. This bounds the wait for a sandbox that has closed its output.
     private static let exitTime = Duration.seconds(10)
-    private static let systemPaths = [
+    static let systemPaths = [
         "/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.so.cache", "/etc/ssl/certs",
     ]
     /// Printed just before the command starts, to tell its failures from those of the sandbox.
@@ -34,17 +35,19 @@ public final class Sandbox: Sendable {
     private let commands: [SandboxCommand]
     private let limits: SandboxLimits
     private let hiddenPaths: [String]
+    private let usesCgroup: Bool
     private let observe: @Sendable (_ command: String, _ hasFinished: Bool) -> Void
     private let threads = ToolThreads(threads: concurrentCommands, queueLimit: 1_024)
 
     /// - Parameter hiddenPaths: stay invisible even inside a mounted directory.
     public init(
-        _ commands: [SandboxCommand], limits: SandboxLimits, hiddenPaths: [String],
+        _ commands: [SandboxCommand], limits: SandboxLimits, hiddenPaths: [String], usesCgroup: Bool = true,
         observe: @escaping @Sendable (_ command: String, _ hasFinished: Bool) -> Void = { _, _ in }
     ) {
         self.commands = commands
         self.limits = limits
         self.hiddenPaths = hiddenPaths
+        self.usesCgroup = usesCgroup
         self.observe = observe
     }
 
@@ -81,15 +84,21 @@ public final class Sandbox: Sendable {
         guard let program = Self.programs.first(where: { access($0, X_OK) == 0 }) else {
             throw ToolRefusal("the sandbox is unavailable: bubblewrap is not installed")
         }
-        let defaults = ["PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/tmp", "LANG": "C.UTF-8"]
-        var monitor = SandboxMonitor(command: command.name, limits: limits)
+        var environment = ["PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/tmp", "LANG": "C.UTF-8"]
+        if command.output == .tests { environment.merge(TestOutput.environment) { $1 } }
+        environment.merge(command.environment) { $1 }
+        let cgroup = usesCgroup ? MemoryCgroup(limitBytes: limits.megabytes << 20) : nil
+        defer { cgroup?.remove() }
+        var monitor = SandboxMonitor(command, limits: limits, cgroup: cgroup)
+        let line =
+            (cgroup?.launcher ?? []) + [program] + options(for: command, on: directory)
+            + ["/bin/sh", "-c", script(for: command), "sh"] + arguments
         let output = try ToolProgram.run(
-            program, options(for: command, on: directory) + ["/bin/sh", "-c", script(for: command), "sh"] + arguments,
-            environment: defaults.merging(command.environment) { $1 }.map { "\($0)=\($1)" },
+            line[0], Array(line.dropFirst()), environment: environment.map { "\($0)=\($1)" },
             timeLimit: .seconds(limits.seconds) + Self.exitTime, outputLimit: limits.outputMegabytes << 20,
-            interrupt: interrupt,
-            mergesErrors: true
+            interrupt: interrupt, mergesErrors: true
         ) { child throws(AgentError) in try monitor.check(child) }
+        try monitor.checkCgroup()
         guard let status = output.status else {
             throw ToolRefusal(
                 "\(command.name) printed more than \(limits.outputMegabytes) MiB (sandbox.output_megabytes)")
@@ -127,22 +136,27 @@ public final class Sandbox: Sendable {
             "1000",
             "--hostname", "sandbox", "--die-with-parent", "--new-session", "--proc", "/proc", "--dev", "/dev",
         ]
-        for path in ["/tmp", "/dev/shm", Self.workingDirectory] {
-            options += ["--size", "\(limits.megabytes << 20)", "--tmpfs", path]
-        }
+        func writable(_ path: String) -> [String] { ["--size", "\(limits.megabytes << 20)", "--tmpfs", path] }
+        options += Self.temporaryDirectories.flatMap(writable)
         for name in ["hosts", "passwd"] { options += ["--symlink", "/tmp/.\(name)", "/etc/\(name)"] }
         var readOnly = ["/dev", "/"]
         // Bubblewrap leaves these writable for a node that runs as root.
         for path in ["/proc/sys", "/proc/sysrq-trigger"] { options += ["--ro-bind-try", path, path] }
-        for mount in Self.systemPaths + command.mounts {
+        func mount(_ mount: String) {
             options += ["--ro-bind-try", mount, mount]
             for (path, isDirectory) in hidden(in: mount) {
                 options += isDirectory ? ["--tmpfs", path] : ["--ro-bind", "/dev/null", path]
                 if isDirectory { readOnly.append(path) }
             }
         }
+        // A mount covers the earlier ones below it.
+        let mounts = Self.systemPaths + command.mounts.filter { $0 != command.directory }
+        for path in mounts where !Workspace.holds(command.directory, path) { mount(path) }
+        options += writable(command.directory)
+        readOnly.removeAll { Workspace.holds(command.directory, $0) }
+        for path in mounts where Workspace.holds(command.directory, path) { mount(path) }
         options += directory.map { ["--ro-bind", $0, "/original"] } ?? ["--dir", "/original"]
-        return options + readOnly.flatMap { ["--remount-ro", $0] } + ["--chdir", Self.workingDirectory, "--"]
+        return options + readOnly.flatMap { ["--remount-ro", $0] } + ["--chdir", command.directory, "--"]
     }
 
     /// Where the hidden paths would appear below a mount, without those inside another hidden directory.

@@ -25,6 +25,8 @@ public struct SandboxCommand: Sendable {
     /// Paths of the node that the command may read, besides the system's programs and libraries.
     public var mounts: [String] = []
     public var environment: [String: String] = [:]
+    /// Where the copy of the input is. Mounts can lie inside it.
+    public var directory = Sandbox.workingDirectory
 
     public init(name: String, arguments: [String], output: Output) {
         self.name = name

@@ -29,12 +29,14 @@ struct SandboxMonitor {
 
     private static let interval = Duration.milliseconds(100)
 
-    private let command: String
+    private let command: SandboxCommand
     private let limits: SandboxLimits
+    private let cgroup: MemoryCgroup?
     private let start = ContinuousClock.now
     private var lastCheck = ContinuousClock.now
 
-    init(command: String, limits: SandboxLimits) {
+    init(_ command: SandboxCommand, limits: SandboxLimits, cgroup: MemoryCgroup?) {
+        self.cgroup = cgroup
         self.command = command
         self.limits = limits
     }
@@ -47,19 +49,27 @@ struct SandboxMonitor {
         if processes.reduce(0, { $0 + $1.threads }) > limits.processes {
             throw exceeded("\(limits.processes) processes (sandbox.processes)")
         }
-        if processes.reduce(0, { $0 + $1.residentPages }) * Int(getpagesize()) > limits.megabytes << 20 {
-            throw exceeded("\(limits.megabytes) MiB of memory (sandbox.megabytes)")
-        }
+        guard cgroup == nil else { return try checkCgroup() }
+        let memory = SandboxMemory(
+            processes: processes.map { ($0.id, $0.residentPages * Int(getpagesize())) },
+            directories: Sandbox.temporaryDirectories + [command.directory], limitBytes: limits.megabytes << 20)
+        if memory.exceedsLimit { throw exceededMemory }
     }
 
+    /// The kernel kills only one process at the limit, and the others may hide that.
+    func checkCgroup() throws(AgentError) {
+        if cgroup?.hasKilled == true { throw exceededMemory }
+    }
+
+    private var exceededMemory: AgentError { exceeded("\(limits.megabytes) MiB of memory (sandbox.megabytes)") }
+
     private func exceeded(_ limit: String) -> AgentError {
-        .childProcess(program: command, reason: "exceeded the limit of \(limit)")
+        .childProcess(program: command.name, reason: "exceeded the limit of \(limit)")
     }
 
     /// An orphan in the sandbox becomes a child of its first process, so none is missed.
     private static func descendants(of root: Int) -> [Usage] {
-        let entries = FolderListing(of: OwnedDescriptor(open("/proc", SourceDirectory.directoryFlags)), limit: .max)
-        let all = (entries?.entries ?? []).compactMap { Int($0.shown) }.compactMap { Usage($0) }
+        let all = KernelFile.entries(of: "/proc").compactMap { Int($0) }.compactMap { Usage($0) }
         var children = Dictionary(grouping: all, by: \.parent)
         var found: [Usage] = []
         var parents = [root]

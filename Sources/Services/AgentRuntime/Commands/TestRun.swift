@@ -1,106 +1,112 @@
 import AnalysisKit
 import TextEncoding
 
-/// The outcome of a test command. Its JSON is a stored format.
+/// The outcome of a test command, compared with its outcome without the patch. Its JSON is a stored format.
 struct TestRun: Sendable, Codable {
+    struct Names: Sendable, Codable {
+        let count: Int
+        let first: [String]
+
+        private static let listedTests = 20
+        private static let nameBytes = 160
+
+        init(_ names: some Collection<String>) {
+            count = names.count
+            first = names.sorted().prefix(Self.listedTests).map { $0.shortened(toBytes: Self.nameBytes) }
+        }
+
+        func markdown(_ title: String) -> String {
+            let rest = count > first.count ? ["and \(count - first.count) more"] : []
+            let items = (first.map(SafeMarkdown.code) + rest).map { "\n- \($0)" }
+            return count == 0 ? "\(title): none." : "\(title) (\(count)):\n" + items.joined()
+        }
+    }
+
+    struct Comparison: Sendable, Codable {
+        /// Nil if the command did not finish without the patch.
+        let earlierStatus: Int32?
+        let fixed: Names
+        /// They fail only with the patch. A failing command also breaks the passing tests that it no longer reaches.
+        let broken: Names
+        /// New tests that pass.
+        let added: Names
+        let failingBefore: Names
+        /// The other tests that run only without the patch.
+        let removed: Names
+
+        init(_ after: TestOutput, before: TestOutput?) {
+            let earlier = before ?? TestOutput("", status: 0)
+            let failsMore = after.failures.filter { $0.value > earlier.failures[$0.key, default: 0] }.keys
+            let unreached = earlier.passed.filter { !after.has($0) }
+            let vanished = earlier.failures.keys.filter { !after.has($0) }
+            // A module that could not be loaded is named instead of its tests.
+            let loaded = vanished.filter { module in after.passed.contains { $0.hasPrefix(module + "::") } }
+            earlierStatus = before?.status
+            fixed = Names(Array(after.passed.intersection(earlier.failures.keys)) + loaded)
+            broken = Names(Array(failsMore) + (after.status == 0 ? [] : unreached))
+            added = Names(before == nil ? [] : after.passed.filter { !earlier.has($0) })
+            failingBefore = Names(Set(after.failures.keys).subtracting(failsMore))
+            removed = Names(Set(vanished).subtracting(loaded).union(after.status == 0 ? unreached : []))
+        }
+    }
+
     let command: String
     /// Nil if the command did not finish.
     private(set) var status: Int32?
     private(set) var error: String?
     private(set) var passedCount = 0
     private(set) var failedCount = 0
-    /// The first passing tests that do not run without the patch.
-    private(set) var passedNew: [String] = []
-    /// The first failing tests.
-    private(set) var failed: [String] = []
-
-    private static let listedTests = 20
-    private static let nameBytes = 160
-    /// The verbose output of pytest, unittest, Cargo, Go, TAP, Jest, Vitest, Mocha and Node.
-    private static let prefixes: KeyValuePairs<String, Bool> = [
-        "PASSED ": true, "--- PASS: ": true, "--- FAIL: ": false, "✓ ": true, "✔ ": true, "✕ ": false, "× ": false,
-        "✖ ": false, "FAILED ": false,
-    ]
-    private static let infixes: KeyValuePairs<String, Bool> = [
-        " ... ok": true, " ... FAIL": false, " ... ERROR": false, " PASSED": true, " FAILED": false,
-    ]
+    /// Also nil in the checkpoints of earlier releases.
+    private(set) var comparison: Comparison?
 
     init(_ command: String, error: String) {
         self.command = command
         self.error = error
     }
 
-    /// - Parameter earlierOutput: that of the command without the patch.
-    init(_ command: String, status: Int32, output: String, earlierOutput: String) {
+    /// - Parameter before: nil if the command did not finish without the patch.
+    init(_ command: String, _ output: TestOutput, before: TestOutput?) {
         self.command = command
-        self.status = status
-        let results = Self.results(in: output)
-        let failing = Set(results.filter { !$0.hasPassed }.map(\.name))
-        let passing = Set(results.map(\.name)).subtracting(failing)
-        func listed(_ names: Set<String>) -> [String] {
-            names.sorted().prefix(Self.listedTests).map { $0.shortened(toBytes: Self.nameBytes) }
-        }
-        passedCount = passing.count
-        failedCount = failing.count
-        passedNew = listed(passing.subtracting(Self.results(in: earlierOutput).map(\.name)))
-        failed = listed(failing)
+        status = output.status
+        passedCount = output.passed.count
+        failedCount = output.failures.count
+        comparison = Comparison(output, before: before)
     }
 
-    private static func results(in output: String) -> [(name: String, hasPassed: Bool)] {
-        var results: [(name: String, hasPassed: Bool)] = []
-        // What a test prints comes between its name and its verdict.
-        var running: Substring?
-        for line in output.split(whereSeparator: \.isNewline).map(\.trimmed) {
-            let isVerdict = ["ok", "FAIL", "FAILED", "ERROR"].contains(line)
-            if let result = result(in: running.flatMap { isVerdict ? "\($0) ... \(line)" : nil } ?? line) {
-                results.append((withoutDuration(result.name), result.hasPassed))
-                running = nil
-            } else if let dots = line.firstRange(of: " ...") {
-                running = line[..<dots.lowerBound]
-            }
-        }
-        return results
+    /// Whether the command passes, or is known to fail only because of tests that fail without the patch too.
+    var acceptsPatch: Bool {
+        guard let status, status != 0 else { return status == 0 }
+        guard let comparison, comparison.earlierStatus ?? 0 != 0 else { return false }
+        return comparison.broken.count == 0 && comparison.failingBefore.count > 0 && passedCount > 0
     }
 
-    /// Removes an ending such as `(0.01s)`, `(2 ms)` or `2ms`.
-    private static func withoutDuration(_ name: String) -> String {
-        guard name.hasSuffix("s)") || name.hasSuffix("ms"),
-            let start = name.lastIndex(of: name.last == ")" ? "(" : " "),
-            name[start...].dropFirst().first?.isNumber == true
-        else { return name }
-        return name[..<start].trimmed
-    }
-
-    private static func result(in line: String) -> (name: String, hasPassed: Bool)? {
-        let bytes = Array(line.utf8)
-        func text(before mark: String) -> String? {
-            ByteSearch.first(Array(mark.utf8), in: bytes).map { String(decoding: bytes[..<$0], as: UTF8.self) }
-        }
-        let isTotal = ["FAILED (", "test result:", "✖ failing tests"].contains(where: line.hasPrefix)
-        guard !isTotal, text(before: "# SKIP") == nil else { return nil }
-        if line.removingPrefix("not ").hasPrefix("ok "), let opening = text(before: " - ") {
-            return (line.removingPrefix(opening + " - "), line.hasPrefix("ok"))
-        }
-        for (prefix, hasPassed) in prefixes where line.hasPrefix(prefix) {
-            return ((text(before: " - ") ?? line).removingPrefix(prefix), hasPassed)
-        }
-        for (infix, hasPassed) in infixes {
-            if let name = text(before: infix) { return (name.removingPrefix("test "), hasPassed) }
-        }
-        return nil
+    /// For the model, which must not spend its turns on what it has not caused.
+    var advice: String {
+        guard let names = comparison?.failingBefore, names.count > 0 else { return "" }
+        return "\nThese tests fail without your changes too: "
+            + ReasoningPrompt.quoted(result: names.first.joined(separator: ", "), isError: false)
     }
 
     var markdown: String {
         let subject = "The test command \(SafeMarkdown.code(command))"
         guard let status else { return "\(subject) did not finish: \(SafeMarkdown.text(error ?? ""))." }
-        let verdict = "\(subject) \(status == 0 ? "passed" : "**failed** (exit status \(status))") with the patch."
-        guard passedCount + failedCount > 0 else {
-            return "\(verdict) Its output names no tests, so it is not known which ones ran."
+        var sentences = ["\(subject) \(Self.verdict(status)) with the patch."]
+        guard let comparison else { return sentences[0] }
+        sentences.append("Without the patch it \(comparison.earlierStatus.map(Self.verdict) ?? "did not finish").")
+        guard passedCount + failedCount + comparison.broken.count + comparison.removed.count > 0 else {
+            return (sentences + ["Its output names no tests, so it is not known which ones ran."]).joined(
+                separator: " ")
         }
-        let lines =
-            failed.map { "\n- failed: \(SafeMarkdown.code($0))" }
-            + passedNew.map { "\n- passed: \(SafeMarkdown.code($0))" }
-        let rest = lines.isEmpty ? " **No new test has run.**" : "\n" + lines.joined()
-        return "\(verdict) Of the tests that it names, \(passedCount) passed and \(failedCount) failed.\(rest)"
+        sentences.append("Of the tests that it names, \(passedCount) passed and \(failedCount) failed.")
+        if status != 0, acceptsPatch { sentences.append("Each of those fails without the patch too.") }
+        if status != 0, passedCount == 0 { sentences.append("**No test has passed, so the patch is not verified.**") }
+        var parts = [
+            sentences.joined(separator: " "), comparison.fixed.markdown("Fixed"), comparison.broken.markdown("Broken"),
+            comparison.added.markdown("Added"), comparison.failingBefore.markdown("Failing before"),
+        ]
+        if comparison.removed.count > 0 { parts.append(comparison.removed.markdown("**No longer run**")) }
+        return parts.joined(separator: "\n\n")
     }
+
+    private static func verdict(_ status: Int32) -> String { status == 0 ? "passed" : "failed (exit status \(status))" }
 }

@@ -12,12 +12,21 @@ extension FileSession {
         let tail = String(decoding: output.text.utf8.suffix(context.limits.toolResultBytes / 2), as: UTF8.self)
         let text = "Exit status \(output.status).\n" + ReasoningPrompt.quoted(result: tail, isError: output.status != 0)
         guard command.output == .tests else { return Response(text: text) }
-        if unpatchedTests[name] == nil {
-            unpatchedTests[name] =
-                patch.files.isEmpty ? output.text : try await maskedOutput(of: command, on: Patch())?.text
+        let tests = TestOutput(output.text, status: output.status)
+        if patch.files.isEmpty { unpatchedTests[name] = .success(tests) }
+        let run = TestRun(name, tests, before: try await unpatchedOutput(of: command))
+        return Response(text: text + (patch.files.isEmpty ? "" : run.advice), change: .tests(run))
+    }
+
+    /// Nil if the command does not finish without the patch, which may be what the patch corrects.
+    private func unpatchedOutput(of command: SandboxCommand) async throws -> TestOutput? {
+        if let known = unpatchedTests[command.name] { return try? known.get() }
+        let result = try await ToolRefusal.catching {
+            let output = try await maskedOutput(of: command, on: Patch())
+            return TestOutput(output?.text ?? "", status: output?.status ?? 0)
         }
-        let run = TestRun(name, status: output.status, output: output.text, earlierOutput: unpatchedTests[name] ?? "")
-        return Response(text: text, change: .tests(run))
+        unpatchedTests[command.name] = result
+        return try? result.get()
     }
 
     private func maskedOutput(of command: SandboxCommand, on patch: Patch) async throws -> Sandbox.Output? {

@@ -14,7 +14,7 @@ struct FileSession: Sendable {
     let commands: [SandboxCommand]
     let listing: ListQuery.Response
     /// The output of each test command without the patch.
-    let unpatchedTests = RunCache<String, String>()
+    let unpatchedTests = RunCache<String, Result<TestOutput, ToolRefusal>>()
     /// By path; nil if no earlier version of the input is available.
     private(set) var changedLines: [String: [ClosedRange<Int>]]?
 

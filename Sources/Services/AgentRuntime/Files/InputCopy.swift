@@ -82,6 +82,7 @@ struct InputCopy {
                     !SourceReader.ignores(folder: name)
                         || options.includesLibraries && Self.libraryDirectories.contains(name)
                 else { continue }
+                guard !InstalledProgram.isEnvironment("\(real)/\(name)") else { continue }
                 guard mkdir(destination, 0o755) == 0 else { throw AgentError.scratchUnusable(reason: SystemError.last) }
                 let child = OwnedDescriptor(openat(source.number, entry.name, SourceDirectory.directoryFlags))
                 try copyDirectory(child, at: "\(real)/\(name)", to: destination, depth: depth + 1)

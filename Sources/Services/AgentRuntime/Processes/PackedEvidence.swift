@@ -149,6 +149,7 @@ private enum PackedFindings {
             finding.cwe.pack(into: &bytes)
             finding.role.pack(into: &bytes)
             finding.fingerprint.pack(into: &bytes)
+            finding.isReachable.pack(into: &bytes)
             count += 1
         }
         false.pack(into: &bytes)
@@ -176,6 +177,7 @@ private enum PackedFindings {
                     location: Location(path: texts[3], line: try reader.next(), pointer: try reader.next()),
                     evidence: try reader.next(), remediation: texts[4], cwe: try reader.next(), role: try reader.next(),
                     fingerprint: try reader.next()))
+            findings[findings.count - 1].isReachable = try reader.next()
         }
         return findings
     }

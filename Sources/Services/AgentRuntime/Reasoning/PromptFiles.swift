@@ -19,6 +19,9 @@ struct PromptFiles: Sendable {
         }
         if session.canWrite {
             sentences += [goal, "Your changes become a patch that a person reviews. Leave masked lines as they are."]
+            if session.commands.contains(where: { $0.output == .tests }) {
+                sentences.append("Run the tests first. If one fails because of a fault in the code, correct the code.")
+            }
         }
         return "\n\n" + sentences.filter { !$0.isEmpty }.joined(separator: " ")
     }

@@ -41,7 +41,7 @@ extension ReasoningLoop {
         work.patch.files.isEmpty ? [] : testCommands.filter { work.testRuns[$0] == nil }
     }
 
-    /// Runs the pending tests, and returns the output of those that fail.
+    /// Runs the pending tests, and returns the output of those that speak against the patch.
     func runPendingTests(_ course: inout Course, after turn: String) async throws(AgentError) -> [String] {
         var failures: [String] = []
         for name in pendingTests(of: course.work) {
@@ -49,7 +49,7 @@ extension ReasoningLoop {
             let call = ReasoningCall(id: name, tool: FileTool.runCommand.rawValue, arguments: arguments)
             let result = try await result(of: call, named: "\(turn).tests.\(name)", after: course)
             try course.add(result)
-            if let status = course.work.testRuns[name]?.status, status != 0 {
+            if let run = course.work.testRuns[name], run.status != nil, !run.acceptsPatch {
                 failures.append("\(name): \(result.text)")
             }
         }

@@ -68,7 +68,7 @@ struct ReasoningLoop {
         var patchFlags: [String] {
             guard !work.patch.files.isEmpty else { return [] }
             let unfinished = failure != nil || reachedLimit != nil ? [SafetyReport.unfinishedPatch] : []
-            return unfinished + (work.testRuns.values.allSatisfy { $0.status == 0 } ? [] : [SafetyReport.failingPatch])
+            return unfinished + (work.testRuns.values.allSatisfy(\.acceptsPatch) ? [] : [SafetyReport.failingPatch])
         }
 
         fileprivate mutating func add(_ outcome: ReasoningOutcome) {

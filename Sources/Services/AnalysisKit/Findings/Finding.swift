@@ -23,6 +23,13 @@ public struct Finding: Sendable, Hashable, Codable {
     public var fingerprint: String
     /// Why a model thinks that the finding is wrong. It changes neither the severity nor the counts.
     public var doubt: String?
+    /// Whether someone outside is known to reach it. Only the ranking uses it, so it is not stored.
+    public var isReachable = false
+
+    private enum CodingKeys: String, CodingKey {
+        case id, rule, severity, certainty, title, description, location, evidence, remediation, cwe, role, fingerprint
+        case doubt
+    }
 
     /// The rule of the findings that a model has added.
     public static let modelRule = "model.review"

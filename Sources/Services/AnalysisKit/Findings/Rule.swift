@@ -7,6 +7,8 @@ public struct Rule: Sendable {
     public var description: String
     public var remediation: String
     public var cwe: String?
+    /// For one match; see `Finding.isReachable`.
+    public var isReachable = false
 
     public init(
         id: String, severity: Severity, certainty: Certainty, title: String, description: String, remediation: String,
@@ -25,10 +27,12 @@ public struct Rule: Sendable {
 extension SourceFile {
     /// A finding of `rule` at a byte of this file, with the line it was read from.
     public func finding(_ rule: Rule, at offset: Int, limits: Limits) -> Finding {
-        Finding(
+        var finding = Finding(
             id: "", rule: rule.id, severity: rule.severity, certainty: rule.certainty, title: rule.title,
             description: rule.description, location: Location(path: path, line: line(at: offset)),
             evidence: evidence(at: offset, limit: limits.evidenceTextBytes), remediation: rule.remediation,
             cwe: rule.cwe)
+        finding.isReachable = rule.isReachable
+        return finding
     }
 }

@@ -35,6 +35,8 @@ public struct TaskFilter: Sendable, Equatable {
     public var isChild: Bool?
     /// Nil for any task.
     public var ids: Set<String>?
+    /// ASCII.
+    public var idPrefix: String?
 
     /// All tasks of a tenant.
     public init(tenant: String) {
@@ -54,6 +56,7 @@ public struct TaskFilter: Sendable, Equatable {
         if let worker, !worker.matches(task) { return false }
         if !failure.matches(task) { return false }
         if let ids, !ids.contains(task.key.id) { return false }
+        if let idPrefix, !task.key.id.utf8.starts(with: idPrefix.utf8) { return false }
         if let isChild, task.record.lineage.ancestors.isEmpty == isChild { return false }
         if let parentID, task.record.lineage.ancestors.first != parentID { return false }
         if !tags.isEmpty, !Set(tags).isSubset(of: task.spec.tags) { return false }
@@ -103,6 +106,10 @@ public struct TaskFilter: Sendable, Equatable {
         if let parentID { conditions.append("\(parentColumn) = \(sql.bind(.text(parentID.storable)))") }
         if let isChild { conditions.append("\(parentColumn) \(isChild ? "IS NOT NULL" : "IS NULL")") }
         if let ids { conditions.append("t.task_id = ANY (\(sql.bind(.textArray(Array(ids)))))") }
+        if let idPrefix {
+            let end = idPrefix + "\u{10FFFF}"
+            conditions.append("t.task_id >= \(sql.bind(.text(idPrefix))) AND t.task_id < \(sql.bind(.text(end)))")
+        }
         conditions += failure.conditions(&sql)
         return conditions.joined(separator: " AND ")
     }

@@ -64,6 +64,12 @@ struct ConfigurationTests {
             ])
     }
 
+    @Test("a flag has YAML's spellings, and an amount of dollars may have decimals")
+    func spellings() {
+        #expect(problems([6: "  insecure: True"], overrides: ["router.daily_usd=2.50"]) == [])
+        #expect(problems(overrides: ["router.daily_usd_per_key=nan"]).count == 1)
+    }
+
     @Test("a setting that nobody knows is named with its line, and the one that was meant")
     func unknown() {
         #expect(

@@ -102,7 +102,12 @@ struct JSONRows: RowSource {
         while true {
             let text = Bytes(window.bytes)
             var start = JSONFlattener.skipSpaces(text, 0)
-            if text.at(start) == "]" { return }
+            if text.at(start) == "]" {
+                guard array.path.isEmpty, text.at(JSONFlattener.skipSpaces(text, start + 1)) == "[" else { return }
+                throw .unreadable(
+                    path: window.name,
+                    reason: "has a second array after line \(line); join them, or put one object on each line")
+            }
             let firstLine = line
             guard isFirst || start == text.count || text[start] == "," else {
                 let fault = JSONSyntaxFault(in: text, at: start, expected: .separator)

@@ -75,7 +75,9 @@ struct TableReader {
         switch named ?? head.withUnsafeBufferPointer(DataFormat.init) {
         case .csv, .tsv, .xlsx:
             source = SeparatedRows(layout: SeparatedLayout(head: head, format: named ?? .csv, interrupt: interrupt))
-        case .ndjson: source = JSONRows(array: nil, limits: limits)
+        case .ndjson:
+            let array = head.withUnsafeBufferPointer { DataFormat(head: $0) == .json ? JSONRows.rowArray(in: $0) : nil }
+            source = JSONRows(array: array?.path == "" ? array : nil, limits: limits)
         case .json:
             let hasLines = head.withUnsafeBufferPointer(JSONRows.hasObjectLines)
             let array = hasLines ? nil : head.withUnsafeBufferPointer(JSONRows.rowArray)
