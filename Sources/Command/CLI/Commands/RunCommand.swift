@@ -20,6 +20,7 @@ struct RunCommand: AsyncParsableCommand {
             """)
 
     private static let titleBytes = 200
+    private static let defaultSeconds = 600
 
     @Argument(help: "The task type, such as code_analysis, security_scan, deployment or data_analysis.")
     var type: String
@@ -56,12 +57,17 @@ struct RunCommand: AsyncParsableCommand {
     var url: String?
     @Option(help: "A file with the API key (default: $AMAS_TOKEN, then the login).")
     var tokenFile: String?
-    @Option(name: .customLong("timeout"), help: .duration("How long to wait for the result."))
-    var timeLimit = TimeSpan(seconds: 600)
+    @Option(
+        name: .customLong("timeout"),
+        help: .duration("How long to wait for the result (default: 10m, or 1h on an embedded node with a model)."))
+    var timeLimit: TimeSpan?
     @Option(name: [.customShort("o"), .long], help: "The output format.")
     var output: ReportFormat = .table
 
-    private var timeout: Int { timeLimit.wholeSeconds }
+    /// An embedded node takes its unfinished patch with it, and the step's own limits end a model's work earlier.
+    private var timeout: Int {
+        timeLimit?.wholeSeconds ?? (embedded.hasProviders ? ClientOptions.timeouts.upperBound : Self.defaultSeconds)
+    }
     private var isEmbedded: Bool { local || embedded.isUsed || test != nil }
 
     func validate() throws {
