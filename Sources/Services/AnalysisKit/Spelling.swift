@@ -6,7 +6,7 @@ public enum Spelling {
     public static func nearest(to word: String, among names: [String]) -> String? {
         let letters = Array(word.lowercased().utf8)
         let candidates = names.filter { abs($0.utf8.count - letters.count) <= mostTypos }
-        let typos = candidates.map { (name: $0, count: distance(letters, Array($0.utf8))) }
+        let typos = candidates.map { (name: $0, count: distance(letters, Array($0.lowercased().utf8))) }
         guard let best = typos.min(by: { $0.count < $1.count }), best.count <= min(mostTypos, letters.count / 2) else {
             return nil
         }

@@ -40,7 +40,7 @@ class Waits:
         self._taking: threading.Lock = threading.Lock()
 
     def run(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
-        """Waits that became ready later let this one pass until `operation` ends, so that a join can read its results."""
+        """The wait keeps its place before later ones until `operation` ends, so that a join can read its results."""
         for delay in self._steps.match(call, may_wait=True):
             time.sleep(delay)
         wait = Wait(call, conditions)

@@ -89,7 +89,11 @@ struct UsageTests {
     @Test("the completion for bash is a script that bash takes")
     func bash() async throws {
         let script = try await Binary.run("--generate-completion-script", "bash").output
-        let check = try BinaryProcess(["-n", "-c", script], executable: "/bin/bash")
+        // The script is longer than one argument may be.
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        try folder.write("amas.bash", script)
+        let check = try BinaryProcess(["-n", "\(folder.path)/amas.bash"], executable: "/bin/bash")
         #expect(await check.wait() == 0, "\(check.error)")
     }
 
