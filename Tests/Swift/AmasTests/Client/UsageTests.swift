@@ -92,7 +92,7 @@ struct UsageTests {
         // The script is longer than one argument may be.
         let folder = try TemporaryFolder()
         defer { withExtendedLifetime(folder) {} }
-        try folder.write("amas.bash", script)
+        try DurableFile.write(Array(script.utf8), to: "\(folder.path)/amas.bash", mode: 0o600, force: false)
         let check = try BinaryProcess(["-n", "\(folder.path)/amas.bash"], executable: "/bin/bash")
         #expect(await check.wait() == 0, "\(check.error)")
     }
