@@ -108,7 +108,7 @@ def test_the_example_of_the_manual_runs(project, dev_node, client):
 
 
 def test_the_agent_of_the_tutorial_streams_the_reply_of_a_model(project, dev_node, client):
-    (code,) = code_blocks(PROJECT / "docs/tutorial-typescript.md").values()
+    (code,) = [text for text in code_blocks(PROJECT / "docs/tutorial-typescript.md").values() if "// agent.ts" in text]
     (project / "agent.ts").write_text(code.replace('"refund"', '"tutorial"'))
     with running_worker(dev_node, "tutorial", typescript.NODE, project / "agent.ts"):
         task = client.submit("tutorial", {"order": "A-17"})
