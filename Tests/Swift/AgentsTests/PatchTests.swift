@@ -48,11 +48,20 @@ struct PatchTests {
             ("ERROR t.py - no module", "ERROR t.py - no module", false),
             ("PASSED t.py::a[1 - 2]\nFAILED t.py::b - 1", "PASSED t.py::a[1 - 2]\nFAILED t.py::b - 2", true),
             ("PASSED t.py::c\nFAILED t.py::a[1 - 2] - x", "PASSED t.py::c\nFAILED t.py::a[1 - 3] - x", false),
+            ("✓ a\n✕ b\n✓ b", "✓ a\n✓ b\n✕ b", false),
+            ("ERROR t.py - syntax", "PASSED t.py::a\nFAILED t.py::b - 1", true),
             ("error", "error", false),
         ])
     func comparison(before: String, after: String, isAccepted: Bool) {
         let run = TestRun("unit", TestOutput(after, status: 1), before: TestOutput(before, status: 1))
         #expect(run.acceptsPatch == isAccepted, "\(run.markdown)")
+    }
+
+    @Test("a patch that removes or skips a passing test has broken it")
+    func removal() {
+        let after = TestOutput("✓ a", status: 0)
+        #expect(!TestRun("unit", after, before: TestOutput("✓ a\n✓ b", status: 0)).acceptsPatch)
+        #expect(TestRun("unit", after, before: TestOutput("✓ a\n✕ b", status: 1)).markdown.contains("No longer run"))
     }
 
     @Test("a test run that a release has stored is still read")

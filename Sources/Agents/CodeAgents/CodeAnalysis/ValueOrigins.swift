@@ -75,7 +75,8 @@ final class ValueOrigins {
     /// Functions whose result consists of their arguments and of text that the program generates.
     private static let generators: Set<String> = [
         "mkstemp", "mkdtemp", "mktemp", "NamedTemporaryFile", "TemporaryDirectory", "gettempdir", "uuid1", "uuid4",
-        "token_hex", "getpid", "randomUUID", "mkdtempSync", "tmpdir", "tempnam", "sys_get_temp_dir", "uniqid",
+        "strftime", "token_hex", "getpid", "randomUUID", "mkdtempSync", "tmpdir", "tempnam", "sys_get_temp_dir",
+        "uniqid",
         "createTempFile", "createTempDirectory", "MkdirTemp", "CreateTemp", "TempDir", "GetTempFileName", "NewGuid",
     ]
     /// Modules whose `join` adds nothing to its arguments.

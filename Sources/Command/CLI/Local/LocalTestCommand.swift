@@ -8,7 +8,10 @@ struct LocalTestCommand {
     static let setting = "sandbox.commands"
     private static let environmentNames = [".venv", "venv", "env", ".env", ".conda"]
     private static let systemSearchPath = ["/usr/local/bin", "/usr/bin", "/bin"]
-    private static let shellWords: Set<Substring> = ["cd", "export", "set", "source", ".", "test", "[", "exec", ":"]
+    private static let shellWords: Set<Substring> = [
+        "cd", "export", "set", "source", ".", "test", "[", "exec", ":", "exit", "unset", "trap", "eval", "command", "!",
+        "if", "then", "elif", "else", "fi", "for", "while", "do", "done",
+    ]
 
     private let text: String
     /// The copy of the target gets the target's own path, so that an editable installation imports the patched files.
@@ -18,14 +21,15 @@ struct LocalTestCommand {
 
     init(_ text: String, in directory: String, mounts given: [String]) throws(CommandFailure) {
         // Without this option, unittest does not name the tests that pass.
-        let isQuietUnittest = text.hasSuffix("-m unittest") || text.hasSuffix("-m unittest discover")
-        self.text = isQuietUnittest ? text + " -v" : text
+        let runner = ["-m unittest discover", "-m unittest"].first { text.contains($0) }
+        self.text = runner.flatMap { text.contains(" -v") ? nil : text.replacing($0, with: $0 + " -v") } ?? text
         self.directory = directory
         let environment = Self.environment(for: directory)
         let own = [environment.map { "\($0)/bin" }, "\(directory)/node_modules/.bin"].compactMap(\.self)
         let directories = own + InstalledProgram.ownSearchPath
         // A script or a Makefile may start these.
         var implied = environment == nil ? [] : ["python"]
+        if Self.programs(in: text).contains(where: { $0 == "make" || $0.hasPrefix("./") }) { implied.append("pytest") }
         if FileManager.default.fileExists(atPath: "\(directory)/package.json") { implied.append("node") }
         for program in implied.compactMap({ InstalledProgram($0, in: directories) }) { add(program) }
         for name in Self.programs(in: text) {

@@ -8,6 +8,9 @@ struct TestOutput: Sendable {
     /// How often each name has failed. Several tests can have one name.
     private(set) var failures: [String: Int] = [:]
 
+    /// Whether each test of a name has passed, in the order of the output.
+    private var verdicts: [String: [Bool]] = [:]
+
     /// These make pytest and Go name their passing tests, and keep one module's error from stopping the others.
     static let environment = ["PYTEST_ADDOPTS": "-rpfE --continue-on-collection-errors", "GOFLAGS": "-v"]
 
@@ -29,12 +32,25 @@ struct TestOutput: Sendable {
             if let result = Self.result(in: running.flatMap { isVerdict ? "\($0) ... \(line)" : nil } ?? line) {
                 let name = Self.withoutDuration(result.name)
                 if result.hasPassed { passed.insert(name) } else { failures[name, default: 0] += 1 }
+                verdicts[name, default: []].append(result.hasPassed)
                 running = nil
             } else if let dots = line.firstRange(of: " ...") {
                 running = line[..<dots.lowerBound]
             }
         }
         passed.subtract(failures.keys)
+    }
+
+    /// Whether a test of this name fails that did not fail in the earlier output.
+    func failsAnew(_ name: String, since earlier: TestOutput) -> Bool {
+        guard !earlier.hasFailedToLoad(name) else { return false }
+        let pairs = zip(earlier.verdicts[name] ?? [], verdicts[name] ?? [])
+        return failures[name, default: 0] > earlier.failures[name, default: 0] || pairs.contains { $0 && !$1 }
+    }
+
+    /// Pytest names a module that it cannot load instead of its tests.
+    func hasFailedToLoad(_ name: String) -> Bool {
+        name.firstRange(of: "::").map { failures[String(name[..<$0.lowerBound])] != nil } ?? false
     }
 
     func has(_ name: String) -> Bool { passed.contains(name) || failures[name] != nil }

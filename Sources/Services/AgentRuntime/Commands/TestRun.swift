@@ -26,27 +26,25 @@ struct TestRun: Sendable, Codable {
         /// Nil if the command did not finish without the patch.
         let earlierStatus: Int32?
         let fixed: Names
-        /// They fail only with the patch. A failing command also breaks the passing tests that it no longer reaches.
+        /// They fail only with the patch, or have passed and no longer run.
         let broken: Names
         /// New tests that pass.
         let added: Names
         let failingBefore: Names
-        /// The other tests that run only without the patch.
+        /// Failing tests that run only without the patch.
         let removed: Names
 
         init(_ after: TestOutput, before: TestOutput?) {
             let earlier = before ?? TestOutput("", status: 0)
-            let failsMore = after.failures.filter { $0.value > earlier.failures[$0.key, default: 0] }.keys
-            let unreached = earlier.passed.filter { !after.has($0) }
-            let vanished = earlier.failures.keys.filter { !after.has($0) }
-            // A module that could not be loaded is named instead of its tests.
-            let loaded = vanished.filter { module in after.passed.contains { $0.hasPrefix(module + "::") } }
+            let failsAnew = after.status == 0 ? [] : after.failures.keys.filter { after.failsAnew($0, since: earlier) }
+            let repaired = after.passed.filter { earlier.failures[$0] != nil || earlier.hasFailedToLoad($0) }
+            let modules = Set((after.passed.union(after.failures.keys)).map { String($0.prefix { $0 != ":" }) })
             earlierStatus = before?.status
-            fixed = Names(Array(after.passed.intersection(earlier.failures.keys)) + loaded)
-            broken = Names(Array(failsMore) + (after.status == 0 ? [] : unreached))
-            added = Names(before == nil ? [] : after.passed.filter { !earlier.has($0) })
-            failingBefore = Names(Set(after.failures.keys).subtracting(failsMore))
-            removed = Names(Set(vanished).subtracting(loaded).union(after.status == 0 ? unreached : []))
+            fixed = Names(repaired)
+            broken = Names(failsAnew + earlier.passed.filter { !after.has($0) })
+            added = Names(before == nil ? [] : after.passed.subtracting(repaired).filter { !earlier.has($0) })
+            failingBefore = Names(Set(after.failures.keys).subtracting(failsAnew))
+            removed = Names(earlier.failures.keys.filter { !after.has($0) && !modules.contains($0) })
         }
     }
 
@@ -75,16 +73,20 @@ struct TestRun: Sendable, Codable {
 
     /// Whether the command passes, or is known to fail only because of tests that fail without the patch too.
     var acceptsPatch: Bool {
-        guard let status, status != 0 else { return status == 0 }
+        guard let status, status != 0 else { return status == 0 && comparison?.broken.count ?? 0 == 0 }
         guard let comparison, comparison.earlierStatus ?? 0 != 0 else { return false }
         return comparison.broken.count == 0 && comparison.failingBefore.count > 0 && passedCount > 0
     }
 
     /// For the model, which must not spend its turns on what it has not caused.
     var advice: String {
-        guard let names = comparison?.failingBefore, names.count > 0 else { return "" }
-        return "\nThese tests fail without your changes too: "
-            + ReasoningPrompt.quoted(result: names.first.joined(separator: ", "), isError: false)
+        let lists = [
+            ("These tests fail without your changes too", comparison?.failingBefore.first ?? []),
+            ("With your changes, these tests fail or no longer run", comparison?.broken.first ?? []),
+        ]
+        return lists.filter { !$0.1.isEmpty }.map { title, names in
+            "\n\(title): " + ReasoningPrompt.quoted(result: names.joined(separator: ", "), isError: false)
+        }.joined()
     }
 
     var markdown: String {
@@ -94,8 +96,9 @@ struct TestRun: Sendable, Codable {
         guard let comparison else { return sentences[0] }
         sentences.append("Without the patch it \(comparison.earlierStatus.map(Self.verdict) ?? "did not finish").")
         guard passedCount + failedCount + comparison.broken.count + comparison.removed.count > 0 else {
-            return (sentences + ["Its output names no tests, so it is not known which ones ran."]).joined(
-                separator: " ")
+            return (sentences + ["Its output names no tests, so it is not known which ones ran; make it verbose."])
+                .joined(
+                    separator: " ")
         }
         sentences.append("Of the tests that it names, \(passedCount) passed and \(failedCount) failed.")
         if status != 0, acceptsPatch { sentences.append("Each of those fails without the patch too.") }
