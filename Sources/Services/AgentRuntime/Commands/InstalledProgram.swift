@@ -3,7 +3,7 @@ import Glibc
 
 /// A program on this machine, with the paths that it needs in the sandbox. Blocks.
 public struct InstalledProgram {
-    /// Of any other prefix than an environment's, only these are mounted: `~/.local/share` and `~/.cargo` hold secrets.
+    /// Outside an environment, only these subdirectories are mounted, because `~/.local` and `~/.cargo` hold secrets.
     private static let prefixParts = ["bin", "lib", "lib64", "libexec", "shims", "versions", "version"]
     private static let mostLinks = 16
     private static let firstLineBytes = 512

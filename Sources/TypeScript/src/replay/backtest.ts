@@ -39,7 +39,11 @@ export class Backtest {
   /** Without a version, only the source text shows a change. */
   #hasNewCode = false;
 
-  constructor(attempt: Attempt, isGatewayOnly = false) {
+  /** Whether the program has loaded modules that its digest does not cover. */
+  readonly #hasLoadedMore: () => boolean;
+
+  constructor(attempt: Attempt, hasLoadedMore: () => boolean, isGatewayOnly = false) {
+    this.#hasLoadedMore = hasLoadedMore;
     this.#attempt = attempt;
     this.#isGatewayOnly = isGatewayOnly;
     this.#swaps = new Swaps(attempt.history);
@@ -78,6 +82,7 @@ export class Backtest {
 
   /** The members of the protocol's `replay`, besides the outcome. */
   report(hasReturned: boolean): object {
+    this.#hasNewCode ||= this.#hasLoadedMore();
     const doubtful = this.#uncompared
       .filter(({ notes }) => !this.#isFromThisCode(notes) || !this.#seesModelCalls)
       .map(({ name }) => name);

@@ -137,7 +137,10 @@ export class Runner {
       this.#program ??= digestOfProgram();
       attempt.agentCode = digest(this.#program + String(agent?.run));
     }
-    if (lease.job.backtest) attempt.backtest = new Backtest(attempt, agent?.gatewayOnly);
+    if (lease.job.backtest) {
+      const hasLoadedMore = (): boolean => !attempt.version && digestOfProgram() !== this.#program;
+      attempt.backtest = new Backtest(attempt, hasLoadedMore, agent?.gatewayOnly);
+    }
     attempt.top = attempt.openLevel();
     return {
       branch: attempt.top.root,

@@ -260,11 +260,14 @@ test("without a version, other code anywhere in the program hides an effect with
   }
   const record = () => client.run("edited").catch(() => sleep(100).then(record));
   const tasks = [await withWorker(record)];
-  const outcomes = async () => outcomesOf(await withWorker(() => backtest("edited", tasks)));
-  assert.deepEqual(await outcomes(), ["same"]);
-  await writeFile(join(directory, "prices.mjs"), "export const cents = 900;");
-  await import(join(directory, "prices.mjs"));
-  assert.deepEqual(await outcomes(), ["hidden"]);
+  const outcomes = async () => outcomesOf(await backtest("edited", tasks));
+  await withWorker(async () => {
+    assert.deepEqual(await outcomes(), ["same"]);
+    await writeFile(join(directory, "prices.mjs"), "export const cents = 900;");
+    await import(join(directory, "prices.mjs"));
+    assert.deepEqual(await outcomes(), ["hidden"]);
+  });
+  assert.deepEqual(await withWorker(outcomes), ["hidden"]);
 });
 
 test("a task takes a named score", async () => {
