@@ -2,6 +2,7 @@
 
 import itertools
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from queues import LEASE_SECONDS
 from scenarios import scenario
@@ -83,19 +84,23 @@ def test_open_waits_survive_a_kill(queue):
 def test_after_an_outage_the_wait_that_was_ready_first_wins_a_race(queue):
     seconds = 12
     worker = queue.start("deadline", "mailbox", idle_seconds=0, child_task_types=[queue.agent_id("mailbox")])
-    start = time.monotonic()
     runs = {
-        (waits, first): queue.new_run().submit("deadline", {"waits": waits, "seconds": seconds})
+        (waits, first): queue.new_run()
         for waits in itertools.permutations(["delay", "note", "approval", "child"], 2)
         for first in waits
         if "delay" in waits or waits[0] == "child"
     }
-    for run in runs.values():
-        run.await_suspension()
-    end = time.monotonic() + seconds
-    worker.stop()
+
+    def is_completed(run):
+        return run.client.get(run.id).status == "completed"
+
+    def suspend(waits, _first, run):
+        run.submit("deadline", {"waits": waits, "seconds": seconds})
+        queue.until(lambda: run.attempts()[-1:] == ["waiting"] or is_completed(run), "the suspension", 0.3)
 
     def end_wait(run, name):
+        if is_completed(run):
+            return
         if name == "note":
             run.send("note", 1)
         elif name == "child":
@@ -104,16 +109,22 @@ def test_after_an_outage_the_wait_that_was_ready_first_wins_a_race(queue):
         elif name == "approval":
             run.client.approve(run.id, request=run.await_approval()["request"])
 
-    for (_, first), run in runs.items():
-        end_wait(run, first)
+    def for_all_runs(action):
+        with ThreadPoolExecutor(len(runs)) as pool:
+            list(pool.map(lambda key: action(*key, runs[key]), runs))
+
+    start = time.monotonic()
+    for_all_runs(suspend)
+    end = time.monotonic() + seconds
+    worker.stop()
+    for_all_runs(lambda _waits, first, run: end_wait(run, first))
     was_in_time = time.monotonic() < start + seconds
     time.sleep(max(end - time.monotonic(), 0))
-    for (waits, first), run in runs.items():
-        end_wait(run, waits[waits[0] == first])
+    for_all_runs(lambda waits, first, run: end_wait(run, waits[waits[0] == first]))
     queue.start("deadline")
     for (waits, first), run in runs.items():
         winners = run.finish().data
-        # On a stalled machine, the delay may have ended before the first message.
+        # On a stalled machine, the delay may have ended before the first message, or even before the outage.
         assert winners == [first] or (winners == ["delay"] and not was_in_time), (waits, first)
 
 
