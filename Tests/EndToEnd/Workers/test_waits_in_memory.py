@@ -151,6 +151,29 @@ def test_a_long_wait_does_not_stop_a_plain_thread(memory, serve_in_memory):
     assert task.is_stored("late")
 
 
+@pytest.mark.parametrize("cancels", [True, False])
+def test_a_message_for_a_thread_that_could_not_be_cancelled_is_reported(memory, serve_in_memory, caplog, cancels):
+    has_started, may_send = threading.Event(), threading.Event()
+
+    def agent(ctx):
+        def receive():
+            has_started.set()
+            return ctx.receive("go")
+
+        with ThreadPoolExecutor(1) as pool:
+            future = pool.submit(receive)
+            has_started.wait()
+            assert not (cancels and future.cancel())
+            may_send.set()
+            return future.result()
+
+    task = memory.submit(serve_in_memory(agent))
+    assert may_send.wait(TIMEOUT)
+    memory.send(task, "go", 1)
+    assert task.finished.wait(TIMEOUT) and task.status == "completed"
+    assert ("'go' went to a thread that the agent had tried to cancel" in caplog.text) == cancels
+
+
 def test_a_long_delay_costs_three_calls(memory, serve_in_memory):
     task = memory.submit(serve_in_memory(lambda ctx: ctx.adelay(DAY)))
     eventually(lambda: task.status == "waiting", "the suspension")

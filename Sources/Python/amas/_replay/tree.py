@@ -143,6 +143,8 @@ class Branch:
         # True if it has failed with an error of its own, and not through a suspension or a cancellation.
         self.has_error: bool = False
         self.is_interrupted: bool = False
+        # True in an executor's job that runs on although the agent has tried to cancel it.
+        self.is_unwanted: bool = False
         # True once it knows that the task is cancelled. Its checkpoints then run again.
         self.is_compensating: bool = False
         # True once a call has run again that had no value. The later calls may differ from the stored ones.

@@ -7,6 +7,7 @@ cancelled before it has taken a message.
 import asyncio
 import concurrent.futures
 import contextlib
+import logging
 import math
 import threading
 import time
@@ -17,7 +18,7 @@ from .._checkpoints.holding import Delays
 from .._checkpoints.steps import Steps, finished_entry, unwrap
 from .._checkpoints.turns import pass_turn, wait_for_turn, wait_for_turn_async
 from .._replay.entry import Entry
-from .._replay.tree import Call
+from .._replay.tree import Branch, Call
 from .._transport.flushes import run_blocking
 from .._transport.lease import CALL_SECONDS
 from .._values.encoding import encode
@@ -27,6 +28,14 @@ from .readiness import Readiness
 from .unread import Unread, UnreadMessage, marker_of
 
 Outcome = dict[str, Any]
+
+UNWANTED_MESSAGE: str = (
+    "in %s, a message on the topic %r went to a thread that the agent had tried to cancel. "
+    "A thread cannot be cancelled: race with ctx.select or ctx.areceive"
+)
+
+# The task's journal gets its records too.
+log: logging.Logger = logging.getLogger("amas.waits")
 
 
 class Waits:
@@ -58,7 +67,10 @@ class Waits:
                 self._wait(wait)
         finally:
             pass_turn(call)
-        return self._deliver(wait)
+        outcome = self._deliver(wait)
+        if outcome["kind"] == "message" and _is_unwanted(call.branch):
+            log.warning(UNWANTED_MESSAGE, self._attempt.lease.job["task_id"], outcome["topic"])
+        return outcome
 
     def _wait(self, wait: Wait) -> None:
         call = wait.call
@@ -224,6 +236,12 @@ def _fields(wait: Wait, take: bool) -> dict[str, object]:
     call = wait.call
     fields = {"name": call.name, "call": call.identity.to_text(), "started": call.started_seconds, "take": take}
     return fields | wait.conditions | ({"receive": True} if take and wait.receives else {})
+
+
+def _is_unwanted(branch: Branch | None) -> bool:
+    while branch and not branch.is_unwanted:
+        branch = branch.parent
+    return branch is not None
 
 
 def _subject(wait: Wait) -> str:

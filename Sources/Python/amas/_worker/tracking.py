@@ -8,8 +8,9 @@ import functools
 import importlib
 import inspect
 import threading
+import weakref
 from collections.abc import Callable, Coroutine
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from .._checkpoints.activity import ThreadWork
@@ -107,7 +108,15 @@ def _submit(original: Callable[..., Any], parent: Branch, pool: Any, job: Any, /
     activity = attempt_of(parent).activity
     activity.add_thread(work)
     future.add_done_callback(lambda _: activity.remove_thread(work))
+    future.cancel = functools.partial(_cancel, weakref.ref(future), branch)
     return future
+
+
+def _cancel(reference: "weakref.ref[Future[Any]]", branch: Branch) -> bool:
+    future = reference()
+    is_cancelled = future is not None and type(future).cancel(future)
+    branch.is_unwanted = not is_cancelled
+    return is_cancelled
 
 
 def _start(original: Callable[..., Any], parent: Branch, thread: Any, /) -> Any:
