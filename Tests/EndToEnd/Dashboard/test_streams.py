@@ -79,7 +79,7 @@ def test_children_are_a_tree_with_their_cost(page, cluster):
     log_in(page, f"/ui/tasks/{task_id}", "manager")
     tree = page.get_by_role("region", name="Children")
     tree.get_by_role("button", name="Next").click()
-    expect(tree.get_by_role("link")).to_have_text(["Region 19"])
+    expect(tree.locator(".child-row").get_by_role("link")).to_have_text(["Region 19"])
     tree.get_by_role("button", name="Previous").click()
     tree.get_by_role("button", name="Show 1 child task").click()
     for title in "Europe", "France":

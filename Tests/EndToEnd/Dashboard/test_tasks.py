@@ -176,7 +176,7 @@ def test_a_custom_agent_is_created_edited_and_run(page, cluster):
     expect(page.get_by_role("alert")).to_contain_text("Another user changed this")
     expect(page.get_by_label("Prompt")).to_have_value("Too late.")
 
-    page.get_by_role("link", name="Back").click()
+    page.get_by_role("link", name="Back", exact=True).click()
     page.get_by_role("link", name="New task").click()
     page.get_by_label("Target").fill("Sources/Base/TextEncoding")
     page.get_by_role("button", name="Submit").click()
