@@ -1,5 +1,6 @@
 """The Python package from a git URL, and without what only Linux has."""
 
+import asyncio
 import shutil
 import subprocess
 import sys
@@ -81,3 +82,16 @@ def test_the_traceback_in_a_workers_log_starts_at_the_agent(serve, client, caplo
     client.wait(client.submit(serve(broken)).id, timeout=TIMEOUT)
     (record,) = [record for record in caplog.records if record.exc_info]
     assert record.exc_info[2].tb_frame.f_code.co_name == "broken"
+
+
+def test_the_traceback_of_a_task_in_a_group_starts_at_its_function(serve, client, caplog):
+    async def member():
+        raise ValueError("no")
+
+    async def grouped(ctx):
+        async with asyncio.TaskGroup() as group:
+            group.create_task(member())
+
+    client.wait(client.submit(serve(grouped), max_attempts=1).id, timeout=TIMEOUT)
+    (record,) = [record for record in caplog.records if record.exc_info]
+    assert record.exc_info[1].exceptions[0].__traceback__.tb_frame.f_code.co_name == "member"

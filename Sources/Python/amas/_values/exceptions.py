@@ -48,6 +48,8 @@ def traceback_of(error: BaseException) -> str:
 
 def from_user_code(error: BaseException) -> tuple[type[BaseException], BaseException, TracebackType | None]:
     """The `exc_info` of an agent's error, without the frames through which the worker has called the agent."""
+    for member in members_of(error):
+        member.__traceback__ = from_user_code(member)[2]
     trace = error.__traceback__
     while trace and (_is_own_file(trace.tb_frame.f_code.co_filename) or _is_runner(trace.tb_frame)):
         trace = trace.tb_next

@@ -49,7 +49,7 @@ def requiring(package: str) -> Iterator[None]:
         kind = ModuleNotFoundError if isinstance(error, ModuleNotFoundError) else ImportError
         raise kind(
             f"the AMAS adapter cannot work with {package} {_installed(package) or '(not installed)'}: {error}. "
-            f"Install a version from {support.oldest} to {support.newest}, with the extra amas-sdk[{support.extra}]."
+            f"Install a version from {support.oldest} to {support.newest}.x, with the extra amas-sdk[{support.extra}]."
         ) from error
 
 
