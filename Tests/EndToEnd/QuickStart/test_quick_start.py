@@ -21,6 +21,18 @@ def test_the_quick_start(tmp_path):
     assert "todo_review" in follow("quick-start.md", tmp_path / "output")
 
 
+def test_the_first_screen_of_the_readme(tmp_path):
+    def block(page, start):
+        return re.search(rf"^```{start}.*?^```$", (PROJECT / page).read_text(), re.MULTILINE | re.DOTALL)[0]
+
+    commands = re.findall(r"^\$ (?!pip )(.*?) *(?:#.*)?$", block("README.md", "console"), re.MULTILINE)
+    commands = [f"{command}\nRUN=$!" if command.startswith("amas run") else command for command in commands]
+    script = ["```sh", *commands, "until amas task approve last; do sleep 0.2; done", "wait $RUN", "```"]
+    programs = [block("README.md", "python\n# agent.py"), block("docs/tutorial.md", "python\n# chat.py")]
+    (tmp_path / "page.md").write_text("\n".join(programs + script))
+    assert "paid 1550 cents" in follow(tmp_path / "page.md", tmp_path / "output")
+
+
 def test_the_tutorial_without_a_model(tmp_path):
     check_tutorial(follow("tutorial.md", tmp_path / "output"), "refund continues from its checkpoints")
 
