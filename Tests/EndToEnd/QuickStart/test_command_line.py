@@ -109,6 +109,12 @@ def test_parameters_are_json_unless_that_would_change_them(amas):
         assert stored_parameters(amas, "code_analysis", f"code={code}") == {"code": code}
 
 
+def test_true_and_false_in_capitals_are_booleans_where_the_agent_takes_one(amas):
+    for text, value in ("True", True), ("FALSE", False):
+        stored = stored_parameters(amas, "code_analysis", f"code={text}", f"include_info={text}")
+        assert stored == {"code": text, "include_info": value}
+
+
 def test_an_ambiguous_parameter_stays_text_if_the_agent_cannot_be_read(amas, home, other_server):
     (home / "key").write_text("made-up")
     submit = ["task", "submit", "--type", "code_analysis", "--hold", "--parameter", "code=[1,  2.50]", "-o", "json"]

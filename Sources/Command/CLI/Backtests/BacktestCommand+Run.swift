@@ -33,7 +33,7 @@ extension BacktestCommand {
         var workerVersion: String?
         @Option(help: ArgumentHelp("An agent that scores each pair of results.", valueName: "agent"))
         var scorer: String?
-        @Option(help: "Budget for changed model calls, in US dollars.", transform: Double.dollars)
+        @Option(help: "Budget for changed model calls, in US dollars. (default: 1.00)", transform: Double.dollars)
         var budgetUsd: Double = 1
         @Flag(help: "Print the backtest's ID and exit without waiting.") var detach = false
         @OptionGroup var gate: BacktestGate

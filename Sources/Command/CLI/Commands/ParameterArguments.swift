@@ -6,6 +6,9 @@ struct ParameterArguments {
     static let help =
         "A parameter as name=value. Repeatable. A value that is JSON is sent as JSON; 007 and 1.10 stay text."
 
+    /// How Python and YAML write booleans.
+    private static let booleans = ["True": true, "TRUE": true, "False": false, "FALSE": false]
+
     private var texts: [String: String] = [:]
 
     init(_ pairs: [String]) throws {
@@ -18,20 +21,24 @@ struct ParameterArguments {
     }
 
     /// - Parameter textNames: the parameters that the agent takes as text.
-    func values(keeping textNames: Set<String> = []) -> [String: JSONValue] {
+    /// - Parameter booleanNames: those that it takes as booleans.
+    func values(keeping textNames: Set<String> = [], booleanNames: Set<String> = []) -> [String: JSONValue] {
         Dictionary(
-            uniqueKeysWithValues: texts.map { name, text in
-                (name, textNames.contains(name) ? .string(text) : Self.value(text))
+            uniqueKeysWithValues: texts.map { name, text -> (String, JSONValue) in
+                if textNames.contains(name) { return (name, .string(text)) }
+                if booleanNames.contains(name), let flag = Self.booleans[text] { return (name, .bool(flag)) }
+                return (name, Self.value(text))
             })
     }
 
     /// Where an agent takes text, the API turns JSON into that text. So only JSON that would be written back
-    /// differently needs the agent's definition.
+    /// differently, and a boolean in another spelling, need the agent's definition.
     func values(type: String?, agents: [String], on client: ClusterClient) async -> [String: JSONValue] {
         for (name, text) in texts.sorted(by: <) where Self.isMalformedJSON(text) {
             Terminal.error("note: the parameter \(name) is not valid JSON, so it is sent as text")
         }
         let ambiguous = texts.filter { _, text in
+            if Self.booleans[text] != nil { return true }
             let value = Self.value(text)
             return value != .string(text) && (value == .null || value.stringValue != nil || !Self.isExact(value, text))
         }
@@ -46,8 +53,10 @@ struct ParameterArguments {
             guard agents.isEmpty else { return agents.contains(TaskPrinting.plain(agent["agent_id"])) }
             return agent["task_types"]?.arrayValue?.contains { $0.stringValue == type } == true
         }.flatMap { $0["parameters"]?.arrayValue ?? [] }
-        let textNames = declared.filter { $0["schema"]?["type"] == "string" }.compactMap { $0["name"]?.stringValue }
-        return values(keeping: Set(textNames))
+        func names(ofType type: JSONValue) -> Set<String> {
+            Set(declared.filter { $0["schema"]?["type"] == type }.compactMap { $0["name"]?.stringValue })
+        }
+        return values(keeping: names(ofType: "string"), booleanNames: names(ofType: "boolean"))
     }
 
     private static func value(_ text: String) -> JSONValue {
