@@ -72,9 +72,7 @@ public struct FindingCollector {
         var finding = finding()
         finding.severity = severity
         // A finding that will be suppressed must not take others with it.
-        guard !file.suppresses(finding.rule, atLine: finding.location.line),
-            !ignoreFile.ignores(finding, at: String(file.path.dropFirst(prefix.count)))
-        else { return add(finding) }
+        guard !isSuppressed(finding, in: file) else { return add(finding) }
         count += 1
         let key = "\(finding.rule) \(group)"
         guard var known = groups[key] else {
@@ -85,6 +83,12 @@ public struct FindingCollector {
         known.repeats += 1
         if known.places.count < Self.placesPerGroup { known.places.append(finding.location) }
         groups[key] = known
+    }
+
+    /// Whether a comment or the ignore file will remove the finding from the report.
+    public func isSuppressed(_ finding: Finding, in file: SourceFile) -> Bool {
+        file.suppresses(finding.rule, atLine: finding.location.line)
+            || ignoreFile.ignores(finding, at: String(file.path.dropFirst(prefix.count)))
     }
 
     /// - Parameter kind: what the informational findings of this tool are, for the note that counts them.

@@ -75,7 +75,8 @@ struct AgentTests {
         let folder = try TemporaryFolder()
         try folder.write("a.py", (0..<40).map { "eval(x\($0))\n" }.joined() + "hashlib.md5(x)\n")
         let result = try await agent.run(AgentInput(target: "."), in: context(folder))
-        #expect(result.output.split(separator: "**high**").count - 1 == 3)
+        #expect(result.output.split(separator: "**high**").count - 1 == 1)
+        #expect(result.output.contains("Also at `a.py:2`, `a.py:3`."))
         #expect(result.output.contains("hashlib.md5(x)") && result.output.contains("and 37 more."))
         #expect(result.output.split(separator: "An attacker who controls part of the string can run code.").count == 2)
     }

@@ -105,6 +105,25 @@ struct CodePrecisionTests {
         #expect(ranked.map(\.location.description) == ["b.py:2", "a.py:2", "a.py:4", "a.py:3"])
     }
 
+    @Test(
+        "a route's parameter is request data, unless the framework converts it",
+        arguments: [
+            ("a.py", "@app.route('/run/<name>')\ndef f(name):\n    os.system('ls ' + name)", true),
+            ("a.py", "@b.get(\n    '/<path:name>',\n)\n@cached\ndef f(name):\n    os.system('ls ' + name)", true),
+            ("a.py", "@app.get('/run/{name}')\nasync def f(name: str):\n    os.system('ls ' + name)", true),
+            ("a.py", "@app.get('/run/{name}')\ndef f(name: int):\n    os.system(f'ls {name}')", false),
+            ("a.py", "@app.route('/run/<int:name>')\ndef f(name):\n    os.system(f'ls {name}')", false),
+            ("a.py", "@app.route('/<name>')\ndef f(name): pass\ndef g(name):\n    os.system('ls ' + name)", false),
+            (
+                "A.java",
+                "class A {\n  @GetMapping(\"/run\")\n  void f(@RequestParam String name) {\n"
+                    + "    Runtime.getRuntime().exec(\"ls \" + name);\n  }\n}", true
+            ),
+        ] as [(String, String, Bool)])
+    func routeParameter(path: String, code: String, isReachable: Bool) async throws {
+        #expect(try await examine(DangerousCallsTool(), [path: code]).findings.map(\.isReachable) == [isReachable])
+    }
+
     @Test("informational findings are counted, and listed for small targets or on request")
     func informational() async throws {
         let folder = try TemporaryFolder()
@@ -131,6 +150,17 @@ struct CodePrecisionTests {
 
     private static let random = "q7Rv" + "X2mKp9Lw" + "Zt4Bn8Hc"
     private static let header = "-----BEGIN PRIVATE" + " KEY-----"
+
+    @Test("the overview does not present a suppressed finding as a problem")
+    func suppressedHeadline() async throws {
+        for (comment, isSuppressed) in [("", false), ("  # amas:ignore", true)] {
+            let files = ["a.py": "password = '\(Self.random)'\(comment)\neval(input())\(comment)\n"]
+            let secrets = try await examine(SecretsTool(), files).headline
+            #expect(secrets.hasPrefix(isSuppressed ? "no credentials" : "1 credential"), "\(secrets)")
+            let calls = try await examine(DangerousCallsTool(), files).headline
+            #expect(calls.contains("(1 informational or suppressed)") == isSuppressed, "\(calls)")
+        }
+    }
 
     @Test(
         "credentials are told from samples, defaults and parsers",

@@ -18,6 +18,7 @@ public struct DangerousCallsTool: SourceTool {
 
     public func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var findings = FindingCollector(sources)
+        var minor = 0
         var counts: [String: Int] = [:]
         let scope = ReviewScope(sources.tree)
         for file in sources.files where file.language.isProgramming {
@@ -38,10 +39,10 @@ public struct DangerousCallsTool: SourceTool {
                 if file.language == .unrecognised { rule.certainty = .possible }
                 // Without a value that is known to come from outside, one review settles all places of a rule.
                 let isUnproven = rule.certainty == .possible || ["CWE-78", "CWE-79"].contains(rule.cwe)
-                findings.add(
-                    matters && !file.hasWaiver(at: offset) ? rule.severity : .info,
-                    file.finding(rule, at: offset, limits: sources.limits), in: file,
-                    group: rule.severity == .low || isUnproven ? "" : file.path)
+                let severity = matters && !file.hasWaiver(at: offset) ? rule.severity : .info
+                let finding = { file.finding(rule, at: offset, limits: sources.limits) }
+                if severity == .info || findings.isSuppressed(finding(), in: file) { minor += 1 }
+                findings.add(severity, finding(), in: file, group: rule.severity == .low || isUnproven ? "" : file.path)
             }
         }
         var evidence = sources.evidence(name)
@@ -58,10 +59,11 @@ public struct DangerousCallsTool: SourceTool {
         if sources.files.contains(where: \.language.isProgramming) { evidence.notes.append(Self.scopeNote) }
         evidence.metrics = [Metric("dangerous_calls", "dangerous constructs", Double(findings.count))]
         let common = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(3)
+        let qualifier = minor > 0 ? " (\(Grouped.count(minor)) informational or suppressed)" : ""
         evidence.headline =
             counts.isEmpty
             ? "no known dangerous construct"
-            : "\(Grouped.many(findings.count, "dangerous construct")), most often: "
+            : "\(Grouped.many(findings.count, "dangerous construct"))\(qualifier), most often: "
                 + common.map { "\($0.key.lowercased()) (\($0.value))" }.joined(separator: ", ")
         return evidence
     }

@@ -31,8 +31,9 @@ public struct SecretsTool: SourceTool {
                 let isInTest = secret.rule.id == SecretPattern.assigned.id && file.isTest
                 let rule = isInTest ? SecretPattern.assignedInTest : secret.rule
                 let severity = severity(of: secret, rule, in: file, isSample: offset >= tests, scope)
-                if severity != .info { credentials += 1 }
-                findings.add(severity, file.finding(rule, at: offset, limits: sources.limits))
+                let finding = { file.finding(rule, at: offset, limits: sources.limits) }
+                if severity != .info, !findings.isSuppressed(finding(), in: file) { credentials += 1 }
+                findings.add(severity, finding())
             }
         }
         var evidence = sources.evidence(name)

@@ -235,8 +235,14 @@ final class ValueOrigins {
         return result
     }
 
-    /// What the callers of a private function pass for a parameter. Nil unless that is known to be safe or untrusted.
+    /// What a web framework or the callers of a private function pass for a parameter. Nil unless that is known to be
+    /// safe or untrusted.
     private func passedValue(of parameter: String, toFunctionAt start: Int, depth: Int) -> Value? {
+        if let open = view.first([.openParenthesis], from: start, before: min(view.count, start + 20)),
+            RouteHandler(view: view, start: start, open: open).takesFromRequest(parameter)
+        {
+            return Value(origin: .untrusted, hasInput: true)
+        }
         if privateFunctions[start] == nil { privateFunctions[start] = .some(PrivateFunction(at: start, in: view)) }
         guard let arguments = privateFunctions[start]??.arguments(for: parameter) else { return nil }
         var result = Value()

@@ -23,7 +23,9 @@ struct FindingList {
         var text = ""
         text.reserveCapacity(256 * (findings.count + otherRules.count))
         text += "## Findings\n"
-        for (place, finding) in findings.enumerated() {
+        let entries = byCause
+        for (place, entry) in entries.enumerated() {
+            let finding = entry[0]
             text += "\n\(place + 1). "
             appendHead(of: finding, to: &text)
             appendLine(SafeMarkdown.code(finding.evidence), to: &text)
@@ -31,8 +33,12 @@ struct FindingList {
                 appendLine(SafeMarkdown.text(finding.description), to: &text)
             }
             if let doubt = finding.doubt { appendLine("The model doubts this: \(SafeMarkdown.text(doubt))", to: &text) }
-            if let more = repeats[finding.rule], !findings[(place + 1)...].contains(where: { $0.rule == finding.rule })
-            {
+            if entry.count > 1 {
+                let places = entry.dropFirst().map { SafeMarkdown.code($0.location.description) }
+                appendLine("Also at \(places.joined(separator: ", ")).", to: &text)
+            }
+            let isLastOfRule = !entries[(place + 1)...].contains { $0[0].rule == finding.rule }
+            if let more = repeats[finding.rule], isLastOfRule {
                 appendLine("\(Grouped.many(more, "more finding")) of \(SafeMarkdown.code(finding.rule)).", to: &text)
             }
         }
@@ -43,6 +49,20 @@ struct FindingList {
             appendHead(of: finding, to: &text)
         }
         return text
+    }
+
+    /// Findings that one change probably resolves, and that are rated alike, are one item. Minor ones stay apart.
+    private var byCause: [[Finding]] {
+        var entries: [[Finding]] = []
+        for finding in findings {
+            let entry = entries.firstIndex { entry in
+                let first = entry[0]
+                return finding.sharesCause(with: first) && finding.severity == first.severity
+                    && finding.isReachable == first.isReachable && finding.doubt == first.doubt && first.severity < .low
+            }
+            if let entry { entries[entry].append(finding) } else { entries.append([finding]) }
+        }
+        return entries
     }
 
     /// Continues a list item after a hard line break.

@@ -47,7 +47,7 @@ extension Finding {
     }
 
     /// Whether one change probably resolves both weaknesses. Two reachable ones must be close to each other for that.
-    private func sharesCause(with other: Finding) -> Bool {
+    public func sharesCause(with other: Finding) -> Bool {
         guard cwe != nil, rule == other.rule else { return false }
         let isNear = !isReachable || abs(location.line - other.location.line) <= Self.linesOfOneCause
         return location.path == other.location.path ? isNear : evidence == other.evidence && !evidence.isEmpty
