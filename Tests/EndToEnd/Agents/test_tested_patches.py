@@ -40,8 +40,10 @@ def library(project):
     return project
 
 
-def run_tests(project, *writes, command="pytest -q"):
-    options = ["--test", command, "--test-mount", sysconfig.get_path("purelib"), "--apply"]
+def run_tests(project, *writes, command="pytest -q", mounts=()):
+    options = ["--test", command, "--apply"]
+    for path in sysconfig.get_path("purelib"), *mounts:
+        options += ["--test-mount", str(path)]
     run, process = project.cli("code_review", [list(writes)], *options)
     (path,) = re.findall(r"^patch: (.*)", process.stderr, re.MULTILINE)
     assert Path(path).read_text() == run.patch
@@ -66,6 +68,22 @@ def test_a_patch_that_breaks_a_test_is_kept_and_not_applied(library):
     assert (process.returncode, library.files["src/prices.py"]) == (1, AVERAGE.encode())
 
 
+@needs_sandbox
+@pytest.mark.parametrize(("command", "configured"), [("pytest -xq --maxfail=1", ""), ("pytest", "-x")])
+def test_the_tests_after_a_failure_run_too(library, command, configured):
+    library.add({"pytest.ini": f"[pytest]\naddopts = {configured}\n"})
+    run, process = run_tests(library, edit("src/prices.py", "prices[1:]", "prices"), command=command)
+    assert listed(run.result["output"]) == {"Fixed": ["test_mean"], "Failing before": ["test_database"]}
+    assert process.returncode == 0, process.stderr
+
+
+@needs_sandbox
+@pytest.mark.parametrize(("mount", "code", "text"), [("tests", 0, "Fixed (1)"), ("src", 1, "prices.py differ")])
+def test_a_mount_inside_the_target_works_unless_it_hides_the_patch(library, mount, code, text):
+    run, process = run_tests(library, edit("src/prices.py", "prices[1:]", "prices"), mounts=[library.path / mount])
+    assert process.returncode == code and text in run.result["output"], run.result["output"]
+
+
 def amas(project, *arguments):
     environment = {"HOME": str(project.path.parent), "PATH": str(Path(sys.executable).parent)}
     command = [project.cluster.amas, "run", *arguments]
@@ -84,6 +102,13 @@ def amas(project, *arguments):
 def test_a_mistake_is_named_before_a_model_is_paid(project, arguments, problem):
     process = amas(project, *arguments)
     assert process.returncode == 2 and problem in process.stderr, process.stderr
+
+
+def test_one_cause_is_one_item_of_a_report(project):
+    project.add({"build.py": 'os.system("cp out " + sys.argv[1])\nos.system("ls " + sys.argv[1])\n'})
+    report = amas(project, "security_scan", ".").stdout
+    assert re.findall(r"^\d+\. \*\*.*`(build.py:\d)`", report, re.MULTILINE) == ["build.py:1"], report
+    assert "Also at `build.py:2`." in report
 
 
 @pytest.mark.parametrize(("output", "encoding"), [("sarif", "utf-16"), ("json", "utf-8-sig")])

@@ -64,6 +64,14 @@ struct PatchTests {
         #expect(TestRun("unit", after, before: TestOutput("✓ a\n✕ b", status: 1)).markdown.contains("No longer run"))
     }
 
+    @Test("the report says when a run has stopped at a failure")
+    func earlyStop() {
+        let stopped = TestOutput("FAILED t.py::a - 1\n!!!!! stopping after 1 failures !!!!!", status: 1)
+        let whole = TestOutput("PASSED t.py::a\nFAILED t.py::b - 1", status: 1)
+        #expect(TestRun("unit", whole, before: stopped).markdown.contains("It stops at a failure"))
+        #expect(!TestRun("unit", whole, before: whole).markdown.contains("It stops at a failure"))
+    }
+
     @Test("a test run that a release has stored is still read")
     func storedRun() throws {
         let json = #"{"command":"unit","status":1,"passedCount":1,"failedCount":1,"passedNew":[],"failed":["b"]}"#

@@ -20,9 +20,7 @@ struct LocalTestCommand {
     private var searchPath: [String] = []
 
     init(_ text: String, in directory: String, mounts given: [String]) throws(CommandFailure) {
-        // Without this option, unittest does not name the tests that pass.
-        let runner = ["-m unittest discover", "-m unittest"].first { text.contains($0) }
-        self.text = runner.flatMap { text.contains(" -v") ? nil : text.replacing($0, with: $0 + " -v") } ?? text
+        self.text = Self.runningAllTests(Self.namingAllTests(text))
         self.directory = directory
         let environment = Self.environment(for: directory)
         let own = [environment.map { "\($0)/bin" }, "\(directory)/node_modules/.bin"].compactMap(\.self)
@@ -70,6 +68,28 @@ struct LocalTestCommand {
         for path in program.searchPath where !(searchPath + Self.systemSearchPath).contains(path) {
             searchPath.append(path)
         }
+    }
+
+    /// Without `-v`, unittest does not name the tests that pass.
+    private static func namingAllTests(_ text: String) -> String {
+        let runner = ["-m unittest discover", "-m unittest"].first { text.contains($0) }
+        return runner.flatMap { text.contains(" -v") ? nil : text.replacing($0, with: $0 + " -v") } ?? text
+    }
+
+    /// Removes the options that stop pytest at a failure: two runs can only be compared if both have all tests.
+    private static func runningAllTests(_ text: String) -> String {
+        var isPytest = false
+        let words = text.split(separator: " ", omittingEmptySubsequences: false).compactMap { word -> String? in
+            if word.contains(where: ";&|\n".contains) { isPytest = false }
+            guard isPytest else {
+                isPytest = word == "pytest" || word.hasSuffix("/pytest")
+                return String(word)
+            }
+            if word == "-x" || word == "--exitfirst" || word.hasPrefix("--maxfail=") { return nil }
+            let isFlagGroup = word.hasPrefix("-") && word.dropFirst().allSatisfy("xqvsl".contains)
+            return isFlagGroup ? String(word.filter { $0 != "x" }) : String(word)
+        }
+        return words.joined(separator: " ")
     }
 
     /// An active virtual environment comes first. Conda's is often active by default, so the project's precedes that.

@@ -119,11 +119,17 @@ public final class Sandbox: Sendable {
             if [ -s /tmp/.report ]; then cat /tmp/.report; else cat /tmp/.errors; fi
             exit $status
             """
+        // A mount inside the input is read-only. It may stand in for files of the input if they are equal.
+        let copy = """
+            if ! cp -RP /original/. . 2>/tmp/.copy &&
+                LC_ALL=C diff -rq --no-dereference /original . 2>&1 | grep -v -m 1 '^Only in [.]'
+            then head -n 1 /tmp/.copy; exit 1; fi
+            """
         return """
             echo 1000 >/proc/self/oom_score_adj
             echo '127.0.0.1 localhost sandbox' >/tmp/.hosts
             echo 'sandbox:x:1000:1000::/tmp:/bin/sh' >/tmp/.passwd
-            cp -RP /original/. . || exit
+            \(copy)
             command -v "$1" >/dev/null || { echo "$1 is not installed, or not in the command's mounts"; exit 1; }
             printf '\(Self.startMark)'
             \(command.output == .sarif ? report : "exec " + run)

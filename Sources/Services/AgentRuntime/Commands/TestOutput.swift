@@ -4,6 +4,8 @@ import TextEncoding
 /// The tests that the output of a test command names.
 struct TestOutput: Sendable {
     let status: Int32
+    /// Pytest has left out the remaining tests after a failure.
+    private(set) var hasStoppedEarly = false
     private(set) var passed: Set<String> = []
     /// How often each name has failed. Several tests can have one name.
     private(set) var failures: [String: Int] = [:]
@@ -11,8 +13,8 @@ struct TestOutput: Sendable {
     /// Whether each test of a name has passed, in the order of the output.
     private var verdicts: [String: [Bool]] = [:]
 
-    /// These make pytest and Go name their passing tests, and keep one module's error from stopping the others.
-    static let environment = ["PYTEST_ADDOPTS": "-rpfE --continue-on-collection-errors", "GOFLAGS": "-v"]
+    /// These make pytest and Go name their passing tests, and keep one failure from stopping the other tests.
+    static let environment = ["PYTEST_ADDOPTS": "-rpfE --continue-on-collection-errors --maxfail=0", "GOFLAGS": "-v"]
 
     /// The verbose output of pytest, unittest, Cargo, Go, TAP, Jest, Vitest, Mocha and Node.
     private static let prefixes: KeyValuePairs<String, Bool> = [
@@ -28,6 +30,7 @@ struct TestOutput: Sendable {
         // What a test prints comes between its name and its verdict.
         var running: Substring?
         for line in text.split(whereSeparator: \.isNewline).map(\.trimmed) {
+            if line.hasPrefix("!!!"), line.contains(" stopping after ") { hasStoppedEarly = true }
             let isVerdict = ["ok", "FAIL", "FAILED", "ERROR"].contains(line)
             if let result = Self.result(in: running.flatMap { isVerdict ? "\($0) ... \(line)" : nil } ?? line) {
                 let name = Self.withoutDuration(result.name)

@@ -33,6 +33,8 @@ struct TestRun: Sendable, Codable {
         let failingBefore: Names
         /// Failing tests that run only without the patch.
         let removed: Names
+        /// A run has left out the tests after a failure, so the lists can be wrong.
+        let isIncomplete: Bool?
 
         init(_ after: TestOutput, before: TestOutput?) {
             let earlier = before ?? TestOutput("", status: 0)
@@ -45,6 +47,7 @@ struct TestRun: Sendable, Codable {
             added = Names(before == nil ? [] : after.passed.subtracting(repaired).filter { !earlier.has($0) })
             failingBefore = Names(Set(after.failures.keys).subtracting(failsAnew))
             removed = Names(earlier.failures.keys.filter { !after.has($0) && !modules.contains($0) })
+            isIncomplete = after.hasStoppedEarly || earlier.hasStoppedEarly
         }
     }
 
@@ -103,6 +106,11 @@ struct TestRun: Sendable, Codable {
         sentences.append("Of the tests that it names, \(passedCount) passed and \(failedCount) failed.")
         if status != 0, acceptsPatch { sentences.append("Each of those fails without the patch too.") }
         if status != 0, passedCount == 0 { sentences.append("**No test has passed, so the patch is not verified.**") }
+        if comparison.isIncomplete == true {
+            sentences.append(
+                "**It stops at a failure, so an old failure or a test that did not run can be listed as broken.** "
+                    + "Remove `-x` or `--maxfail` from it.")
+        }
         var parts = [
             sentences.joined(separator: " "), comparison.fixed.markdown("Fixed"), comparison.broken.markdown("Broken"),
             comparison.added.markdown("Added"), comparison.failingBefore.markdown("Failing before"),
