@@ -8,7 +8,7 @@ import type { Attempt } from "./attempt.ts";
 import type { Thrown } from "./caught-errors.ts";
 import { Cause, INTERNAL, originOfCall, withCause } from "./causes.ts";
 import { type Entry, encodeNotes } from "./history.ts";
-import { givenUpError, Member } from "./members.ts";
+import { Member, restoreGivenUp } from "./members.ts";
 import { type Key, watchOutcome } from "./names.ts";
 import type { Delivery } from "./order.ts";
 import { Route } from "./routes.ts";
@@ -234,7 +234,7 @@ export function deliveryOf(
     level.latest = new Cause(level.id, level.latest.position + 1, cause, call.isCompensating || isCancelled);
     if (level.latest.followsCancellation) level.latest.route = new Route();
     call.use.freeAt ??= level.latest.position;
-    if (content.notes.hasGivenUp) call.member.givenUp ??= givenUpError(`a wait in "${call.name}"`);
+    if (content.notes.givenUpDepth !== undefined) restoreGivenUp(call, content.notes.givenUpDepth);
     call.member.mark(level.latest);
     watchOutcome(call.use, level.latest, (error) => attempt.fail(error));
     branch.message = content.notes.lastMessage ?? branch.message;

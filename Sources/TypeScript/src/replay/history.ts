@@ -31,8 +31,8 @@ export interface Notes {
   hadNoEffect?: boolean;
   /** A wait that the agent has given up. */
   isAbandoned?: boolean;
-  /** A checkpoint that has got the error of a given-up wait for a message. */
-  hasGivenUp?: boolean;
+  /** Only if a checkpoint has got the error of a given-up wait: how many of its members, from the inside, have it. */
+  givenUpDepth?: number;
   /** Data that belongs to no call. */
   isRecord?: boolean;
 }

@@ -122,6 +122,19 @@ function giveUp(wait: Call, isStored: boolean): void {
   withCause(cause, () => wait.abandon?.(error, isStored));
 }
 
+export function givenUpDepth({ members }: Call): number {
+  return members.findLastIndex(({ givenUp, isLeftBehind }) => givenUp && isLeftBehind) + 1;
+}
+
+/** A replay may return the error of a race's loser before the agent has made the call that left it behind. */
+export function restoreGivenUp(call: Call, depth: number): void {
+  const error = givenUpError(`a wait in "${call.name}"`);
+  const members = call.members.slice(0, depth);
+  for (const member of [call.member, ...members]) member.givenUp ??= error;
+  const loser = members.at(-1);
+  if (loser) loser.isLeftBehind = true;
+}
+
 export function watchMessageWait(wait: Call): void {
   const { members } = wait;
   for (const member of members) member.waits.add(wait);
@@ -133,7 +146,7 @@ export function noteMessage(wait: Call): void {
   for (const member of wait.members) member.received = { wait, position: member.owner.level.latest.position + 1 };
 }
 
-export function givenUpError(subject: string): NonRetryableError {
+function givenUpError(subject: string): NonRetryableError {
   return new NonRetryableError(
     `${subject} was given up, because another call has gone on without it. Run each parallel chain in its own ` +
       "ctx.branch, with { background: true } if that must keep listening. To wait for the first of several, use " +

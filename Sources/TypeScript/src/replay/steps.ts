@@ -10,6 +10,7 @@ import type { Attempt } from "./attempt.ts";
 import { awaitUnawaited, type Body, type BranchOptions, runBody } from "./branches.ts";
 import * as calls from "./calls.ts";
 import { withCause } from "./causes.ts";
+import { givenUpDepth } from "./members.ts";
 import type { Key } from "./names.ts";
 import type { Delivery } from "./order.ts";
 import type { Branch, Call, Level, Outcome } from "./tree.ts";
@@ -161,7 +162,7 @@ export class Step implements calls.Operation {
       content.value = toTyped(outcome.value ?? null, `the value of the checkpoint "${call.name}"`);
       if (outcome.value === undefined) notes.isVoid = true;
     }
-    if (call.member.givenUp) notes.hasGivenUp = true;
+    if (call.member.givenUp) notes.givenUpDepth = givenUpDepth(call);
     if (level.root.message !== notes.message) notes.lastMessage = level.root.message;
     if (call.branch.level.call) notes.items = await this.#recordItems(level);
     else if (!attempt.backtest) attempt.stream.end(level.part, call.name);

@@ -29,6 +29,9 @@ const losers = {
     ctx.branch("loser", (ctx) => ctx.step("slow", () => sleep(150)).then(() => listen(ctx))),
   "a checkpoint": (ctx) => ctx.step("loser", listen),
   "a checkpoint in an async function": async (ctx) => await ctx.step("loser", listen),
+  "a checkpoint in a branch": (ctx) => ctx.branch("outer", (ctx) => ctx.step("loser", listen)),
+  "a checkpoint in two branches": (ctx) =>
+    ctx.branch("outer", (ctx) => ctx.branch("inner", (ctx) => ctx.step("loser", listen))),
 };
 const winners = {
   "a checkpoint": (ctx) => ctx.step("winner", () => sleep(20)),
@@ -48,6 +51,19 @@ for (const [loserName, loser] of Object.entries(losers)) {
       assert.equal(await run.result(), 1);
     });
   }
+
+  test(`${loserName} fails no replay in which the agent works on after the race`, async () => {
+    const agent = async (ctx) => {
+      await Promise.race([loser(ctx), ctx.step("winner", () => sleep(20))]);
+      await sleep(50);
+      await ctx.step("next", () => sleep(50));
+      return ctx.receive("last");
+    };
+    const { run } = await start(agent, { interrupt: "end" });
+    await run.send("last", 1);
+    assert.equal(await run.result(), 1);
+    assert.ok(run.attempts > 1);
+  });
 
   test(`${loserName} takes no message while the agent works on after the race`, async () => {
     const agent = async (ctx) => {
@@ -152,6 +168,21 @@ for (const kind of ["branch", "step"]) {
     );
   });
 }
+
+test("a replay does not hide that the wait of a stored checkpoint was given up", async () => {
+  const agent = async (ctx) => {
+    const listener = ctx.branch("listener", (ctx) => ctx.step("listen", listen));
+    const settled = Promise.allSettled([listener]);
+    await ctx.step("first", () => sleep(20));
+    await sleep(50);
+    await ctx.step("second", () => sleep(50));
+    await ctx.receive("last");
+    return settled;
+  };
+  const { run } = await start(agent);
+  await run.send("last", 1);
+  await assert.rejects(run.result(), /a wait in "listener:listen" was given up/);
+});
 
 test("a listener in the background ends with the branch that has started it", async () => {
   const phase = (ctx) => Promise.race([ctx.branch("stop", listen, { background: true }), ctx.receive("next")]);
