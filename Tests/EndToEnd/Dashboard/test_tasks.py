@@ -103,7 +103,7 @@ def test_the_inbox_explains_waits_and_takes_decisions(page, cluster):
 def test_search_counts_and_bulk_actions(page, cluster):
     tasks = [cluster.submit(f"Batch {number}", auto_execute=False) for number in range(3)]
     log_in(page, "/ui/tasks", "analyst")
-    page.get_by_label("Search").fill("batch")
+    page.get_by_role("searchbox", name="Search").fill("batch")
     rows = page.locator("tbody tr")
     expect(rows).to_have_count(3)
     page.get_by_role("link", name="Pending or waiting 3").click()
@@ -121,7 +121,7 @@ def test_search_counts_and_bulk_actions(page, cluster):
     page.get_by_role("dialog").get_by_role("button", name="Replay 1 task").click()
     expect(page.get_by_role("link", name="Completed 1")).to_be_visible()
     assert [cluster.api("GET", f"/tasks/{task}")["status"] for task in tasks] == ["pending", "completed", "cancelled"]
-    page.get_by_label("Search").fill(tasks[0])
+    page.get_by_role("searchbox", name="Search").fill(tasks[0])
     expect(page.get_by_role("heading", level=1)).to_have_text("Batch 0")
 
 
