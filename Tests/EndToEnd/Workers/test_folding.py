@@ -102,6 +102,18 @@ def test_a_cancelled_task_reaches_postgresql_and_runs_again(cluster, queue, arch
     check_journal_and_stream(queue, stored)
 
 
+def test_a_follower_runs_a_task_again_that_the_leader_has_just_cancelled(cluster, queue):
+    leader = cluster.leader()
+    follower = next(node for node in NODES if node != leader)
+    task_id = queue.submit()
+    for _ in range(5):
+        fold(queue, queue.job(None))
+        for action, node in [("cancel", leader), ("execute", follower)]:
+            path = f"/api/v1/tasks/{task_id}/{action}"
+            cluster.send("POST", path, {}, url=cluster.node_url(node)).require_success(action)
+    assert replayed(queue, queue.job(None)) == {}
+
+
 def test_the_next_turn_gets_the_checkpoints_of_a_folded_one(cluster, queue):
     cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
     path = f"/agents/{queue.name}/conversations/key/messages"

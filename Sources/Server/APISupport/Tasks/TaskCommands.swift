@@ -72,6 +72,13 @@ package struct TaskCommands: RequestHandler {
             try? await cluster.unfoldIfFinished(key)
         }
         var outcome = await attempt(body, call)
+        // This node may not have seen the task finish until it applied the rejection.
+        if case .executeTask(let command) = body, case .outcome(.rejected(.overloaded)) = outcome,
+            let key = TaskKey(tenant: call.tenant, id: command.taskID), cluster.state.isFolded(key)
+        {
+            try? await cluster.unfoldIfFinished(key)
+            outcome = await attempt(body, call)
+        }
         // A failure of the second proposal does not reveal the outcome of the first.
         if outcome.isUnknown, try idempotency(call) != nil, case .outcome(let second) = await attempt(body, call) {
             outcome = .outcome(second)
