@@ -14,29 +14,49 @@ Scenario = Callable[[Run], None]
 Filter = Callable[[Point], bool]
 
 
-def scenario(*agents: str, sample: Filter | None = None, **settings: object) -> Callable[[Scenario], Callable]:
-    """Turns a function that drives one run into two tests. Without --all, `sample` chooses among the kill points."""
+def scenario(
+    *agents: str, sample: Filter | None = None, kills: int = 1, **settings: object
+) -> Callable[[Scenario], Callable]:
+    """Turns a function that drives one run into two tests. Without --all, `sample` chooses among the kill points.
+
+    With --all, the points are divided among `kills` kills, because the reports of all held runs pass one receiver.
+    """
 
     def decorate(drive: Scenario) -> Callable:
         @pytest.mark.parametrize("fault", ["kills", "lost_responses"])
         def test(queue: Queue, fault: str) -> None:
             start = functools.partial(queue.start, *agents, **settings)
-            if fault == "kills":
-                kill_at_every_point(queue, start, drive, None if os.environ["TEST_ALL"] == "yes" else sample)
-            else:
+            if fault == "lost_responses":
                 lose_responses(queue, start, drive)
+            elif os.environ["TEST_ALL"] == "yes":
+                kill_at_every_point(queue, start, drive, None, kills)
+            else:
+                kill_at_every_point(queue, start, drive, sample, 1)
 
         return test
 
     return decorate
 
 
-def kill_at_every_point(queue: Queue, start: Callable[..., Worker], drive: Scenario, sample: Filter | None) -> None:
-    """An undisturbed run finds the points. One run is then held at each, so that one kill serves them all."""
+def kill_at_every_point(
+    queue: Queue, start: Callable[..., Worker], drive: Scenario, sample: Filter | None, kills: int
+) -> None:
+    """An undisturbed run finds the points."""
     worker = start(lease_seconds=LEASE_SECONDS)
     drive(undisturbed := queue.new_run())
-    runs = {point: queue.new_run() for point in filter(sample, undisturbed.points)}
-    assert runs, "the agent has reported nothing"
+    points = list(filter(sample, undisturbed.points))
+    assert points, "the agent has reported nothing"
+    for number in range(kills):
+        if number:
+            queue.workers[-1].stop()
+            worker = start(lease_seconds=LEASE_SECONDS)
+        kill_at(points[number::kills], queue, worker, start, drive)
+    queue.close()
+
+
+def kill_at(points: list[Point], queue: Queue, worker: Worker, start: Callable[..., Worker], drive: Scenario) -> None:
+    """One run is held at each point, so that one kill serves them all."""
+    runs = {point: queue.new_run() for point in points}
     gates = {point: run.hold(*point) for point, run in runs.items()}
 
     def drive_through_kill(point: Point) -> None:
@@ -63,8 +83,9 @@ def kill_at_every_point(queue: Queue, start: Callable[..., Worker], drive: Scena
             worker.crash()
             start()
             queue.until(lambda: count_finished() == len(drivers), "all runs to finish")
-        finally:
+        except BaseException:
             queue.close()
+            raise
 
 
 def lose_responses(queue: Queue, start: Callable[..., Worker], drive: Scenario) -> None:
