@@ -55,8 +55,13 @@ final class Link {
         schedule = DialSchedule(limits: limits)
     }
 
-    /// Frames leave by `connection` from now on; nil: they do not leave.
+    /// Frames leave by `connection` from now on; nil: they do not leave. Queued frames are kept if it replaces a
+    /// connection that is still open, because the link was never down.
     func setPath(_ connection: PeerConnection?) {
+        if let connection, path?.hasEnded == false {
+            path = connection
+            return
+        }
         if path != nil { shared.outbound.close() }
         path = connection
         if path != nil { shared.outbound.open() }

@@ -2,7 +2,8 @@ public import Raft
 
 /// What happens to the link to one peer. It concerns the connection that this node sends on.
 public enum LinkEvent: Equatable, Sendable {
-    /// Both sides know each other; frames can be sent. May follow another `up` when a newer connection took over.
+    /// Both sides know each other; frames can be sent. May follow another `up` when a newer connection took over;
+    /// its frames may then overtake those on the older one.
     case up(Hello)
     /// Frames cannot be sent. Reported again at every failed dial, so that who needs to know hears it afresh.
     case down(LinkDownCause)

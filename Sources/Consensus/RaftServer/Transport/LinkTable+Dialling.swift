@@ -85,6 +85,7 @@ extension LinkTable {
         link.learn(hello)
         link.setPath(connection)
         report(link, .up(hello))
+        drain(node)
     }
 
     func dialledEnded(

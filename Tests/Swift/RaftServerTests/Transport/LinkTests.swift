@@ -168,6 +168,24 @@ struct LinkTests {
         }
     }
 
+    @Test("a queued frame is sent when the link moves to the dialled connection")
+    func queuedFrameSurvivesMove() async throws {
+        let first = TestNode(1)
+        let second = TestNode(2)
+        try await withNodes(first, second) {
+            let firstAddress = try await first.start()
+            let secondAddress = try await second.start()
+            second.transport.setPeers([NodeID(1): firstAddress])
+            await first.recorder.waitForUp(2)
+            // Without a flush, it stays in the queue.
+            first.transport.write([1], kind: TestNode.kind, to: NodeID(2))
+            first.transport.setPeers([NodeID(2): secondAddress])
+            await first.recorder.waitForUp(2, times: 2)
+            await second.recorder.wait { $0.contains { $0.frame?.payload == [1] } }
+            #expect(first.transport.links.map(\.framesDropped) == [0])
+        }
+    }
+
     @Test("a peer that is no longer named is closed and reported as removed")
     func removed() async throws {
         let first = TestNode(1)
