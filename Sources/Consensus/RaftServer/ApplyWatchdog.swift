@@ -15,13 +15,14 @@ struct ApplyWatchdog {
 
     private let turnLimit: UInt64
     private var applied = LogIndex.zero
+    private var progress: UInt64 = 0
     private var turnsWithoutProgress: UInt64 = 0
 
     init(_ limits: ServerLimits) { turnLimit = limits.stallMilliseconds / limits.housekeepingMilliseconds }
 
     var isStalled: Bool { turnsWithoutProgress > turnLimit }
 
-    /// Splits a backlog. Progress is reported only after a run, and the whole apply queue can take many seconds.
+    /// Splits a backlog. Readers see the state only after a run, and the whole apply queue can take many seconds.
     static func runs(of entries: [Entry]) -> [[Entry]] {
         var runs: [[Entry]] = []
         var start: Int = 0
@@ -38,9 +39,14 @@ struct ApplyWatchdog {
         return runs
     }
 
-    /// - Parameter applicable: the last entry that is both committed and durable here.
-    mutating func turn(applied: LogIndex, applicable: LogIndex) {
-        turnsWithoutProgress = applied == self.applied && applied < applicable ? turnsWithoutProgress + 1 : 0
+    /// - Parameters:
+    ///   - applicable: the last entry that is both committed and durable here.
+    ///   - progress: the state machine's own count. The size of a run does not bound its time, because an entry can be
+    ///     compressed, hold many commands, or continue earlier work.
+    mutating func turn(applied: LogIndex, applicable: LogIndex, progress: UInt64 = 0) {
+        let isWaiting = applied == self.applied && progress == self.progress && applied < applicable
+        turnsWithoutProgress = isWaiting ? turnsWithoutProgress + 1 : 0
         self.applied = applied
+        self.progress = progress
     }
 }

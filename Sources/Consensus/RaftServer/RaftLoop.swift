@@ -60,6 +60,8 @@ struct LoopPorts: Sendable {
     var ephemeral: @Sendable (NodeID, [UInt8]) -> Void
     var standingChanged: @Sendable (Standing) -> Void
     var failed: @Sendable (String) -> Never
+    /// `ReplicatedStateMachine.progress`.
+    var applyProgress: @Sendable () -> UInt64 = { 0 }
 }
 
 /// Runs Raft: takes events, steps the value, executes its effects. It decides nothing itself.
@@ -375,7 +377,7 @@ final class RaftLoop {
         if limits.batchGapMilliseconds > 0 { batching.sample(at: now, LoadBatching.ThreadTimes.current) }
         // No entry can be applied while a snapshot is being installed.
         let applicable: LogIndex = raft.installingSnapshot == nil ? min(raft.commitIndex, raft.durableIndex) : .zero
-        watchdog.turn(applied: raft.appliedIndex, applicable: applicable)
+        watchdog.turn(applied: raft.appliedIndex, applicable: applicable, progress: ports.applyProgress())
         // What is overdue behind a backlog is most likely in it, and a copy would only make that longer.
         if raft.standing.leader != nil, !hasApplyBacklog { forwardOrPropose(ports.unanswered(true)) }
         requestReads()

@@ -117,11 +117,12 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
                     mailbox.post(.snapshotReceived($0, from: $1, leaderTerm: $2))
                 },
                 failed: { callbacks.snapshot(.receive, false) }))
-        let ports = Self.ports(
+        var ports = Self.ports(
             transport: transport, writer: writer, applier: applier,
             recognized: { machine.recognized(asking: identity.node, identity.incarnation) }, sender: sender,
             receiver: receiver,
             proposals: proposals, reads: reads, waiters: waiters, callbacks: callbacks)
+        ports.applyProgress = { machine.progress }
         let start = RaftLoop.Start(
             id: identity.node, boot: identity.boot, settings: configuration.raft, restored: recovery.restored,
             storedSnapshot: recovery.storedSnapshot, clusterTimeMicroseconds: machine.clusterTimeMicroseconds,
@@ -130,7 +131,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         let clock = AgreedClock(
             node: identity.node, loggedWall: recovery.restored.lastWallMicroseconds ?? machine.clusterTimeMicroseconds)
         self.clock = clock
-        loop = ServerThread(name: "amas-raft") {
+        loop = ServerThread(name: "amas-raft") { [ports] in
             RaftLoop(
                 start: start, mailbox: mailbox, ports: ports, limits: limits, logger: logger, reads: reads,
                 store: store,

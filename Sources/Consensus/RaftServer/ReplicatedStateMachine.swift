@@ -29,6 +29,8 @@ public protocol ReplicatedStateMachine: AnyObject, Sendable {
     func install(_ read: (_ maximumBytes: Int) throws -> [UInt8]) throws
     /// Of the cluster, by what is applied: rises when a cluster goes on without its majority.
     var generation: UInt16 { get }
+    /// Rises with every entry, also during a call of `apply`. Any thread may read it.
+    var progress: UInt64 { get }
     /// The time of the last applied command; the leader's clock goes on from here.
     var clusterTimeMicroseconds: UInt64 { get }
 }
@@ -39,6 +41,7 @@ extension ReplicatedStateMachine {
     public func recognizes(_ node: NodeID, by folder: Incarnation) -> LogIndex { .zero }
     public func recognized(asking own: NodeID, _ folder: Incarnation) -> Set<NodeID>? { nil }
     public var generation: UInt16 { 0 }
+    public var progress: UInt64 { 0 }
     public func skip(_ entry: Entry) {}
 }
 

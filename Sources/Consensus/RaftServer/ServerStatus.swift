@@ -37,6 +37,8 @@ public struct ServerStatus: Sendable {
     public var stalledThread: StalledThread?
     /// Whether `ServerLimits.applyBacklogEntries` are committed and not yet applied.
     public var hasApplyBacklog = false
+    /// Whether a snapshot from the leader is replacing the state.
+    public var isInstallingSnapshot = false
     /// Bytes that this leader has appended and not yet committed; 0 on the others.
     public var uncommittedBytes = 0
     /// Messages that no correct member sends, dropped since the start.

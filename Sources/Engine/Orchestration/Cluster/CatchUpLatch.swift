@@ -1,6 +1,6 @@
 /// Keeps a node unready after its start until it has applied its backlog.
 struct CatchUpLatch: Sendable {
-    private static let greatestLag: UInt64 = 64
+    static let greatestLag: UInt64 = 64
 
     private var hasCaughtUp: Bool = false
 

@@ -26,15 +26,23 @@ extension Cluster {
             return refusals.isEmpty ? "no contact with a leader" : refusals.reason(for: identity.node)
         }
         let state = machine.state
-        guard hasRecovered(state) else { return "the node is joining" }
+        let lag = server.commitIndex.rawValue - min(server.commitIndex, state.index).rawValue
+        guard hasRecovered(state) else { return catchUpReason(server, state) ?? "the node is joining" }
         // One whose disk is full, but not used up, serves as before.
         if let trouble = server.logTrouble, trouble != .full { return "\(trouble)" }
-        let lag = server.commitIndex.rawValue - min(server.commitIndex, state.index).rawValue
         // A restarted node has its session before it has applied its backlog, behind which writes would time out.
         guard hasCaughtUp(lag: lag), lag <= configuration.limits.readyLagEntries else {
-            return "the state is \(lag) entries behind"
+            return catchUpReason(server, state) ?? "the node is catching up"
         }
         return nil
+    }
+
+    /// Nil unless the node is noticeably behind. Its own commit index covers only the entries that it has received.
+    private func catchUpReason(_ server: ServerStatus, _ state: ClusterState) -> String? {
+        if server.isInstallingSnapshot { return "the node is catching up: it is installing a snapshot" }
+        let commit = max(server.commitIndex, reports.latest?.report.commit ?? .zero)
+        let lag = commit.rawValue - min(commit, state.index).rawValue
+        return lag > CatchUpLatch.greatestLag ? "the node is catching up: its state is \(lag) entries behind" : nil
     }
 
     /// Tells the others what this leader knows of the members.

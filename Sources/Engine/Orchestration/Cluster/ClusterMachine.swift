@@ -25,6 +25,7 @@ final class ClusterMachine: ReplicatedStateMachine {
     private let registered: Mutex<RegisteredFolders>
     private let payloads = Mutex<NodePayloads?>(nil)
     private let ownSession = Mutex<Envelope.Session?>(nil)
+    private let appliedEntries = Atomic<UInt64>(0)
 
     init(observers: Observers, initial: ClusterState = ClusterState()) {
         published = Mutex(Root(initial))
@@ -48,6 +49,7 @@ final class ClusterMachine: ReplicatedStateMachine {
     }
 
     var clusterTimeMicroseconds: UInt64 { state.now.microseconds }
+    var progress: UInt64 { appliedEntries.load(ordering: .relaxed) }
 
     /// That of this run of the node.
     var session: Envelope.Session? {
@@ -141,6 +143,7 @@ final class ClusterMachine: ReplicatedStateMachine {
             }
             keep(result.payloads)
             applied.append(result)
+            appliedEntries.add(1, ordering: .relaxed)
             if let session = result.session {
                 completions.append(
                     Completion(session: session, sequence: result.sequence, outcome: result.outcome))

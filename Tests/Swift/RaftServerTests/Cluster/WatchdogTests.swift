@@ -61,6 +61,19 @@ struct WatchdogTests {
         #expect(watchdog.isStalled)
     }
 
+    @Test("one that works through a long run does not hang, until an entry of the run takes too long")
+    func longRun() {
+        let limits = ServerLimits()
+        let turns = limits.stallMilliseconds / limits.housekeepingMilliseconds
+        var watchdog = ApplyWatchdog(limits)
+        for entry in 1...20 as ClosedRange<UInt64> {
+            for _ in 0...turns { watchdog.turn(applied: .zero, applicable: LogIndex(99), progress: entry) }
+            #expect(!watchdog.isStalled)
+        }
+        watchdog.turn(applied: .zero, applicable: LogIndex(99), progress: 20)
+        #expect(watchdog.isStalled)
+    }
+
     @Test("a backlog is split into runs of bounded size, in order")
     func runs() {
         let data: [UInt8] = Array(repeating: 0, count: ApplyWatchdog.runBytes / 2)
