@@ -55,6 +55,7 @@ extension PostgresPool {
     private func lease<Failure: PostgresFailure>(
         begin mode: PostgresTransactionMode?, timeout: Duration?, as: Failure.Type
     ) async throws(Failure) -> PostgresConnection {
+        if let refusal = await refusal() { throw Failure(refusal) }
         let now = MonotonicTime.now()
         let until = now + min(timeout ?? limits.defaultLease, limits.longestLease)
         let reply = await engine.call(

@@ -14,7 +14,11 @@ public import Logging
 /// says whether the statement certainly had no effect. Requests to a host that answers nothing share the fate of its
 /// connection, which is given up.
 public final class PostgresPool: Sendable {
+    /// Returns why a request must not reach the server, or nil if it may.
+    public typealias Admission = @Sendable () async -> String?
+
     let engine: PoolEngine
+    private let admission: Admission?
     /// The limits of the configuration.
     public var limits: PostgresLimits { engine.configuration.limits }
 
@@ -26,11 +30,13 @@ public final class PostgresPool: Sendable {
     ///   - connections: 1 to 64.
     ///   - logger: takes connection changes and the server's notices.
     ///   - observer: takes durations and connection changes.
+    ///   - admission: runs before each request and each transaction. What it refuses fails as `unavailable`.
     public init(
         configuration: PostgresConfiguration, connections: Int = 4, logger: Logger,
-        observer: (any PostgresObserver)? = nil
+        observer: (any PostgresObserver)? = nil, admission: Admission? = nil
     ) {
         precondition((1...64).contains(connections), "1 to 64 connections, not \(connections)")
+        self.admission = admission
         engine = PoolEngine(
             configuration: configuration, connections: connections, logger: logger, observer: observer)
         engine.start()
@@ -67,6 +73,7 @@ public final class PostgresPool: Sendable {
     ) async throws(PostgresError) -> [PostgresRows] {
         guard !statements.isEmpty else { return [] }
         try PostgresStatement.check(statements, limits: limits)
+        if let refusal = await refusal() { throw refusal }
         return try await engine.call(.statements(statements), operation: operation, deadline: deadline(timeout)).get()
             .rows
     }
@@ -83,6 +90,10 @@ public final class PostgresPool: Sendable {
     public func close() async {
         engine.beginClose()
         await engine.closed()
+    }
+
+    func refusal() async -> PostgresError? {
+        await admission?().map { .unavailable(reason: $0) }
     }
 
     private func deadline(_ timeout: Duration?) -> MonotonicTime {

@@ -93,6 +93,8 @@ public enum RequestError: Error, Equatable, Sendable {
     case overloaded
     /// Refused before it had any effect: the disks of so many logs are full that what is left of them is kept for what frees work.
     case diskFull
+    /// Refused before it had any effect: the log is older than the database, and work would be repeated.
+    case rolledBack(reason: String)
     /// Refused before it had any effect.
     case tooLarge(limitBytes: Int)
     /// The node is stopping or has halted; what was under way may still take effect.

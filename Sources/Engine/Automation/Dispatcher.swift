@@ -84,7 +84,7 @@ public struct Dispatcher: Sendable {
                     queues[name]?.release(id)
                     marked.insert(name)
                 case .scan:
-                    if cluster.leads { names = marked }
+                    if cluster.leads, cluster.dutyDelay == nil { names = marked }
                     marked = []
                 }
                 if !isScanRequested, !marked.isEmpty { signal.yield(.scan) }

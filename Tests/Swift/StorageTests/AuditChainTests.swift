@@ -229,7 +229,9 @@ struct AuditChainTests {
             var limits = StorageLimits().patient
             limits.pageRecords = 2
             let since = try await AuditQueries(pool: database.pool, limits: limits)
-                .lines(exceptActions: ["user.login"], after: backup, of: cluster)
+                .lines(
+                    exceptActions: ["user.login"], afterRecord: backup.auditHead.number, generation: backup.generation,
+                    of: cluster)
             #expect(since.map { AuditLine.member("number", of: $0) } == ["12", "14", "12"])
         }
     }

@@ -17,13 +17,6 @@ struct RestoreTarget {
 
     /// The schema of PostgreSQL ends here.
     private static let lastGeneration = UInt16(Int16.max)
-    /// Routine traffic and bookkeeping, whose loss brings nothing back. Every other action is listed, so that a new one
-    /// needs no entry here.
-    private static let unlistedActions = [
-        "audit.checkpoint", "auth.login", "backup.create", "integration.trigger", "signing_key.publish",
-        "task.create", "tasks.create", "upload.create", "turn.create", "ai_sdk_chat.send", "ag_ui_chat.run",
-        "conversation_token.create",
-    ]
 
     let backup: ClusterState
     let node: NodeConfiguration
@@ -65,10 +58,10 @@ struct RestoreTarget {
             )
         }
         if let database {
-            findings.undone = try await undone(in: AuditQueries(pool: pool), of: database.cluster)
             findings.laterOutcomes = try await LaterOutcome.read(after: backup, from: pool, of: database.cluster)
-            let stillDeleted = Set(findings.laterOutcomes.filter(\.isDeleted).map { "task/\($0.taskID)" })
-            findings.undone.removeAll { stillDeleted.contains(AuditLine.member("resource", of: $0) ?? "") }
+            findings.undone = try await AuditQueries(pool: pool).undoneChanges(
+                afterRecord: backup.auditHead.number, generation: backup.generation, keeping: findings.laterOutcomes,
+                of: database.cluster)
         }
         return findings
     }
@@ -91,17 +84,6 @@ struct RestoreTarget {
             throw refusal("generation \(generation) is the highest possible")
         }
         return generation + 1
-    }
-
-    /// The restored cluster's chain goes on from the backup's, and will not show these.
-    private func undone(in audit: AuditQueries, of cluster: ClusterIdentity) async throws(StorageError) -> [String] {
-        do throws(StorageError) {
-            return try await audit.lines(exceptActions: Self.unlistedActions, after: backup, of: cluster)
-        } catch {
-            // A cluster of an early machine version has no audit chain.
-            guard error == .notMigrated else { throw error }
-            return []
-        }
     }
 
     private func refusal(_ reason: String) -> CommandFailure { CommandFailure(code: .failed, message: reason) }

@@ -8,7 +8,7 @@ struct ClusterCommand: ParsableCommand {
         commandName: "cluster", abstract: "Show the cluster's status and change its membership.",
         subcommands: [
             Status.self, Add.self, Promote.self, Remove.self, Replace.self, TransferLeadership.self, Drain.self,
-            SettingsCommand.self,
+            SettingsCommand.self, AcceptRollback.self,
         ])
 
     struct Status: AsyncParsableCommand {
@@ -51,8 +51,9 @@ struct ClusterCommand: ParsableCommand {
             }
         }
 
-        /// No request fails without them, so they do not stop a script that waits for a healthy cluster.
-        private static let optionalComponents: [String] = ["cache", "graph"]
+        /// Their faults are printed, but say nothing about the members, so they do not stop a script that waits for a
+        /// healthy cluster.
+        private static let optionalComponents: [String] = ["cache", "graph", "conversations"]
 
         /// What the cluster uses and does not have, by the word of the node that answered.
         private static func troubles(_ health: JSONValue, ignoring ignored: [String]) -> [String] {

@@ -194,6 +194,8 @@ extension Cluster {
         let moment = status.clusterTimeMicroseconds
         let wall = server.clock.wallMicroseconds
         guard state.needsTimersDue(atWall: wall, clusterTime: ClusterTime(microseconds: moment)) else { return }
+        // A timer of a rolled-back log would fail or wake a task that has finished since.
+        guard reasonToHoldWork == nil else { return }
         // Until the last one has been applied another would only repeat it; then the rest follows at once.
         guard
             pace.mayFire(appliedThrough: state.index, interval: .milliseconds(configuration.limits.repeatMilliseconds))

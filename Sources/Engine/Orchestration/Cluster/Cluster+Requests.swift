@@ -19,7 +19,7 @@ extension Cluster {
     /// Proposes a command and waits until this node has applied it. Held through elections; acts once however often it travels.
     /// - Parameter act: who asked for it, for the audit chain; nil for what nodes do by themselves.
     /// - Parameter despiteCongestion: accepts new work while the state machine is behind its log. The caller bounds it.
-    /// - Throws: `RequestError`; nothing has had any effect after `cutOff`, `overloaded`, `tooLarge` and `diskFull`;
+    /// - Throws: `RequestError`; nothing has had any effect after `cutOff`, `overloaded`, `tooLarge`, `diskFull` and `rolledBack`;
     ///   after `noQuorum`, `timedOut`, `stopped` and `cancelled` the command may still take effect.
     public func propose(
         _ body: Command.OneOf_Body, tenant: String = Cluster.defaultTenant, act: Act? = nil,
@@ -43,12 +43,15 @@ extension Cluster {
     ) async throws(RequestError) -> Outcome {
         if let halted { throw .stopped(reason: halted.reason) }
         try await waitForSession()
+        if body.startsWork { try await requireWorkIsAllowed() }
         var command = command(body, askedForBy: act)
         if let booking { command.booking = booking }
         guard !body.bringsWork || hasRoomForWork else { throw .diskFull }
         guard !body.bringsWork || despiteCongestion || !server.isCongested else { throw .overloaded }
         guard mayPropose(command) else { return .rejected(.invalid(field: "machine_version")) }
-        if let claim = waitingClaims.take(for: body, tenant: tenant, in: machine.state) { command.handOff = claim }
+        if let claim = waitingClaims.take(for: body, tenant: tenant, in: machine.state), reasonToHoldWork == nil {
+            command.handOff = claim
+        }
         let current = Telemetry.TraceContext.current
         let span = current?.startSpan("raft.propose", ofKind: .producer, ["amas.command": .string(body.name)])
         let trace = (span?.traceContext ?? current).map(Envelope.Trace.init) ?? .none

@@ -34,7 +34,7 @@ extension Cluster {
         guard hasCaughtUp(lag: lag), lag <= configuration.limits.readyLagEntries else {
             return catchUpReason(server, state) ?? "the node is catching up"
         }
-        return nil
+        return reasonToHoldWork
     }
 
     /// Nil unless the node is noticeably behind. Its own commit index covers only the entries that it has received.

@@ -20,6 +20,7 @@ public final class Cluster: Sendable {
     let pendingCosts: PendingCosts
     let pendingSpending: PendingSpending
     let waitingClaims = WaitingClaims()
+    let rollbackGate = RollbackGate()
     let pace = DutyPace()
     let contact = LeaderContact()
     let hashes: Mutex<HashExchange>
@@ -265,10 +266,11 @@ public final class Cluster: Sendable {
     public var halted: StateMachineHalt? { server.status?.halted }
 
     /// No word from a leader for so long that this node may have been replaced: nothing is begun here, and what runs is stopped
-    /// (`design/state.md` 16).
+    /// (`design/state.md` 16). The same holds while its log may have been rolled back.
     public var isFenced: Bool {
         guard let status = server.status, status.halted == nil else { return true }
         contact.observe(status)
+        guard reasonToHoldWork == nil else { return true }
         guard let silence = contact.silence() else { return true }
         return silence >= .milliseconds(configuration.limits.detectionMilliseconds)
     }

@@ -5,10 +5,6 @@ import SwiftProtobuf
 import WriteAheadLog
 
 extension QuorumRecovery {
-    private static let outcomeBytesPerCommand = 800_000
-    /// The most that an outcome takes without the texts of its callback.
-    private static let outcomeBytes = 320
-
     /// What the node has. Blocks.
     public static func inspect(
         _ configuration: RaftServerConfiguration
@@ -39,18 +35,9 @@ extension QuorumRecovery {
         try run(configuration, machine: ClusterMachine(observers: Observers())) { machine in
             let state = machine.state
             guard state.clusterID != nil else { return [] }
-            var bodies: [Command.OneOf_Body] = []
-            var remaining = laterOutcomes[...]
-            repeat {
-                var command = GenerationRaised()
-                command.generation = UInt32(state.generation) + 1
-                var bytes = 0
-                while bytes < outcomeBytesPerCommand, let outcome = remaining.popFirst() {
-                    command.laterOutcomes.append(outcome)
-                    bytes += outcomeBytes + outcome.callback.summary.utf8.count + outcome.callback.error.utf8.count
-                }
-                bodies.append(.generationRaised(command))
-            } while !remaining.isEmpty
+            var bodies: [Command.OneOf_Body] = GenerationRaised.commands(
+                generation: state.generation + 1, adopting: laterOutcomes
+            ).map { .generationRaised($0) }
             let others = state.members.map(\.id).filter { $0 != configuration.node }
             if !others.isEmpty {
                 bodies.append(.membersRemoved(.with { $0.nodeIds = others.map(\.rawValue) }))

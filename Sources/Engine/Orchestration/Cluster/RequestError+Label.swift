@@ -13,7 +13,7 @@ extension RequestError {
         case .timedOut: "timeout"
         case .overloaded: "overloaded"
         case .tooLarge: "too_large"
-        case .stopped: "stopped"
+        case .stopped, .rolledBack: "stopped"
         case .cancelled: "cancelled"
         }
     }

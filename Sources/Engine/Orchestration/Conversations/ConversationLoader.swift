@@ -94,6 +94,7 @@ public struct ConversationLoader: Sendable {
         in state: ClusterState
     ) async throws {
         command.archived = try await store.archived(waiting.digest, in: state)
+        command.archived.supersedeIfForked(waiting, in: state)
         guard command.archived.hasHead, waiting.isPlaceholder, waiting.openTurnCount > 0,
             state.conversationBytes < state.conversationLimitBytes / 2,
             let head = state.judge(command.archived, named: waiting.name, tenant: waiting.tenant)

@@ -56,7 +56,7 @@ extension Cluster {
                 case .tooLarge:
                     logUnbooked(report, reason: "\(error)")
                     return pendingCosts.close(booking)
-                case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull: break
+                case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull, .rolledBack: break
                 }
             }
             try? await Task.sleep(for: Self.bookingRetryDelay)

@@ -14,6 +14,8 @@ public protocol DutyHost: Sendable {
     var standing: Standing { get }
     /// This node's standing, then every change of it.
     var standings: AsyncStream<Standing> { get }
+    /// Nil if a leader may perform its duties now; otherwise the time after which to look again.
+    var dutyDelay: Duration? { get }
 
     /// Calls the handler with every batch once `state` includes it. The handler runs on the apply thread and must not
     /// block.
@@ -27,6 +29,8 @@ public struct Leadership: Equatable, Sendable {
 }
 
 extension DutyHost {
+    public var dutyDelay: Duration? { nil }
+
     /// Nil unless this node is the Raft leader and has recovered its state. A deposed leader may not know of its
     /// successor yet, so what a leader writes must still be conditional or idempotent.
     public var leadership: Leadership? {

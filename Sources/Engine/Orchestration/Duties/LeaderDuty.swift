@@ -116,6 +116,10 @@ public struct LeaderDuty: Sendable {
         var pass = makePass()
         while !Task.isCancelled {
             let leadership = arm(alarm, on: cluster)
+            if leadership != nil, let delay = cluster.dutyDelay {
+                await alarm.wait(for: .sleep(delay), minimumInterval: .zero)
+                continue
+            }
             if leadership != current {
                 if current != nil { onStepDown() }
                 current = leadership

@@ -51,7 +51,7 @@ extension TaskRun {
                     booking = nil
                     return .stopped
                 case .tooLarge(let limit): return .refused("the command exceeds the limit of \(limit) bytes")
-                case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull: break
+                case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull, .rolledBack: break
                 }
             }
             guard isOurs else { return .taken }

@@ -16,6 +16,7 @@ extension Problem {
         case .timedOut: self.init(.outcomeUnknown, "the cluster did not respond in time; \(repeatable)")
         case .overloaded: self.init(.overloaded, "too many Raft proposals are pending; the request was not applied")
         case .diskFull: self.init(.overloaded, "too many members have a full disk; the request was not applied")
+        case .rolledBack(let reason): self.init(.notReady, "the request was not applied: \(reason)")
         case .tooLarge(let limit): self.init(.tooLarge, "the command exceeds the limit of \(limit) bytes")
         case .stopped: self.init(.outcomeUnknown, "the node is stopping; \(repeatable)")
         case .cancelled: self.init(.outcomeUnknown, "the request was cancelled; \(repeatable)")
@@ -29,7 +30,7 @@ extension Problem {
             self.init(.noQuorum, "a GET with ?consistency=stale reads this node's local state, once it has any")
         case .timedOut: self.init(.readTimeout, "this node did not catch up in time")
         case .overloaded: self.init(.overloaded, "too many reads are waiting for the leader")
-        case .tooLarge, .diskFull: self.init(.internal)
+        case .tooLarge, .diskFull, .rolledBack: self.init(.internal)
         case .stopped: self.init(.notReady, "the node is stopping")
         case .cancelled: self.init(.readTimeout, "the request was cancelled")
         }

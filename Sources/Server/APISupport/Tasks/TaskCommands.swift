@@ -114,7 +114,7 @@ package struct TaskCommands: RequestHandler {
             switch self {
             case .error(.timedOut), .outcome(.rejected(.sessionEnded)), .outcome(.rejected(.outcomeForgotten)): true
             case .outcome, .error(.noQuorum), .error(.cutOff), .error(.overloaded), .error(.diskFull),
-                .error(.tooLarge), .error(.stopped), .error(.cancelled):
+                .error(.rolledBack), .error(.tooLarge), .error(.stopped), .error(.cancelled):
                 false
             }
         }

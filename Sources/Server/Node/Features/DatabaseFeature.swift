@@ -1,4 +1,6 @@
+import APICore
 import APISupport
+import AdminAPI
 import Orchestration
 
 struct DatabaseSettings: SettingGroup {
@@ -19,12 +21,15 @@ struct DatabaseSettings: SettingGroup {
     }
 }
 
-/// Retention, PostgreSQL's copy of the users and agents, and the repair of the writes that it loses.
+/// Retention, PostgreSQL's copy of the users and agents, the repair of the writes that it loses, and the check that it
+/// is not ahead of the log.
 struct DatabaseFeature: NodeFeature {
+    let routeGroups: [any RouteGroup]
     let duties: [LeaderDuty]
     let services: [BackgroundService]
 
     init(_ settings: DatabaseSettings, on node: NodeParts, api: BaseAPI) {
+        routeGroups = [RollbackRoutes(api.context, check: node.stores?.rollbackCheck)]
         guard let stores = node.stores else {
             duties = []
             services = []
@@ -36,7 +41,10 @@ struct DatabaseFeature: NodeFeature {
             cluster: node.cluster, writer: stores.writer, saved: stores.savedReports, registry: node.registry,
             logger: node.logger)
         duties = [directory.duty(on: node.cluster)] + housekeeping.duties + repair.duties
-        // The last report follows the last writes of the journal and the ledger.
-        services = [BackgroundService(from: .beforeListening, until: .leaveCluster, repair.publishReports)]
+        services = [
+            BackgroundService(from: .beforeListening, stores.rollbackCheck.run),
+            // The last report follows the last writes of the journal and the ledger.
+            BackgroundService(from: .beforeListening, until: .leaveCluster, repair.publishReports),
+        ]
     }
 }

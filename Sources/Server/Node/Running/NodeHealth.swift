@@ -32,6 +32,13 @@ enum NodeHealth {
         case .waiting(let reason)?: (postgres.status, postgres.detail) = (.degraded, reason)
         case .refused(let reason)?: (postgres.status, postgres.detail) = (.down, reason)
         }
+        if cluster.isRolledBack {
+            postgres.status = .down
+            postgres.detail = Cluster.rollbackReason
+        } else if postgres.status == .ok, let reason = cluster.reasonToAvoidDatabase {
+            postgres.status = .degraded
+            postgres.detail = reason
+        }
         let running = ComponentHealth(
             name: "executor", status: .ok, detail: nil,
             figures: [("running", Double(executor.runningCount)), ("slots", Double(cluster.configuration.slots))])

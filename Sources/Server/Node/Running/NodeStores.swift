@@ -18,6 +18,7 @@ struct NodeStores {
     let maintenance: Maintenance
     let writer: DirectWriter
     let savedReports: SavedWriteReports
+    let rollbackCheck: RollbackCheck
 
     /// Nil for a node without PostgreSQL.
     init?(
@@ -29,17 +30,26 @@ struct NodeStores {
         var owner: PostgresConfiguration?
         if let url = configuration.postgresOwner { owner = try Self.settings(url) }
         let metrics = DatabaseMetrics(registry: registry)
+        let admission: PostgresPool.Admission = { await cluster.admitToDatabase() }
         let reading = PostgresPool(
-            configuration: settings, connections: configuration.postgresConnections, logger: logger, observer: metrics)
-        let writing = PostgresPool(configuration: settings, connections: 1, logger: logger, observer: metrics)
+            configuration: settings, connections: configuration.postgresConnections, logger: logger, observer: metrics,
+            admission: admission)
+        let writing = PostgresPool(
+            configuration: settings, connections: 1, logger: logger, observer: metrics, admission: admission)
+        rollbackCheck = RollbackCheck(
+            cluster: cluster, queries: RollbackQueries(pool: reading), registry: registry, logger: logger)
         metrics.register([("queries", reading), ("projection", writing)])
         projector = Projector(
             cluster: cluster, projection: TaskProjection(pool: writing, logger: logger, journal: journal),
             prepare: { [owner] (version) async throws(StorageError) in
-                if let owner {
-                    try await StorageSchema.migrate(as: owner, for: writing, machineVersion: version, logger: logger)
-                } else {
-                    _ = try await StorageSchema.migrate(writing, machineVersion: version)
+                // The check may need the privileges that a migration grants.
+                try await RollbackCheck.exempting { () async throws(StorageError) in
+                    if let owner {
+                        try await StorageSchema.migrate(
+                            as: owner, for: writing, machineVersion: version, logger: logger)
+                    } else {
+                        _ = try await StorageSchema.migrate(writing, machineVersion: version)
+                    }
                 }
             }, logger: logger)
         registry.counter(

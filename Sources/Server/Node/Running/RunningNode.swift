@@ -102,7 +102,8 @@ public struct RunningNode: Sendable {
             guard await !cluster.handOverLeadership() else { return }
             logger.info("leadership transfer failed")
         case .finishTasks:
-            let timeout = configuration.awaitsTasksOnStop ? departure.patience(of: step) - .seconds(1) : .zero
+            let awaitsTasks = configuration.awaitsTasksOnStop && !cluster.isRolledBack
+            let timeout = awaitsTasks ? departure.patience(of: step) - .seconds(1) : .zero
             await executor.stop(patience: timeout)
         case .closeClients:
             // A model stream that outlasts this step must end with an error event, and its cost must be booked.

@@ -60,8 +60,9 @@ struct JournalBatch: Sendable {
 
     mutating func add(_ task: FinishedTask) { tasks.append(task) }
 
-    /// A task whose parts cannot be sealed gets none, so that nothing is stored in the clear by mistake.
-    mutating func seal(with vault: SecretVault?) async -> [(task: TaskKey, problem: SecretError)] {
+    /// Without a usable keyring a task gets no parts, so that nothing is stored in the clear by mistake.
+    /// Any other failure ends when the members' keyrings agree again, so the batch has to wait.
+    mutating func seal(with vault: SecretVault?) async throws(StorageError) -> [(task: TaskKey, problem: SecretError)] {
         guard let vault else { return [] }
         var failures: [(task: TaskKey, problem: SecretError)] = []
         for place in tasks.indices where !tasks[place].parts.isEmpty {
@@ -73,6 +74,7 @@ struct JournalBatch: Sendable {
                     sealed.append(try await vault.seal(part.bytes, context: context))
                 }
             } catch {
+                guard case .noKeyring = error else { throw .failed(reason: "cannot seal resume data: \(error)") }
                 sealed = []
                 failures.append((task.key, error))
             }

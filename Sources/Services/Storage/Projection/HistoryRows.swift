@@ -13,11 +13,14 @@ struct AuditRows {
 
     init(after number: UInt64, of state: ClusterState, through confirmed: LogIndex, _ limits: StorageLimits) {
         var bytes = 0
+        let fork = RollbackRecord.acceptedFork(in: state)
         for (number, record) in state.auditRecords(from: number + 1, limit: limits.batchRecords) {
             let revision = record.revision
             guard revision.index <= confirmed else { return }
             guard bytes < limits.batchHistoryBytes else { break }
-            generations.append(Int64(revision.generation))
+            // After a fork, PostgreSQL has other records with these numbers. Those of the new generation supersede them.
+            let isForked = fork.map { revision > $0 } ?? false
+            generations.append(Int64(isForked ? state.generation : revision.generation))
             numbers.append(Int64(clamping: number))
             lines.append(record.line)
             hashes += record.hash

@@ -43,12 +43,15 @@ extension LaterOutcome {
         """
 
     /// Finds the tasks of a state that have changed since, with descendants before their ancestors. Changes nothing.
+    /// - Parameter sharedThrough: the last revision that both have in common, if the state has gone on from there.
     public static func read(
-        after state: ClusterState, from pool: PostgresPool, of cluster: ClusterIdentity
+        after state: ClusterState, sharedThrough: Revision? = nil, from pool: PostgresPool, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [LaterOutcome] {
+        let since = sharedThrough ?? state.revision
+
         func rows(_ sql: String, about keys: [TaskKey]) async throws(StorageError) -> PostgresRows {
             let values: [PostgresValue] = [
-                .textArray(keys.map(\.tenant.storable)), .textArray(keys.map(\.id)), .int8(state.revision.stored),
+                .textArray(keys.map(\.tenant.storable)), .textArray(keys.map(\.id)), .int8(since.stored),
             ]
             return try await pool.rows(
                 PostgresStatement(sql, values), of: cluster, operation: "tasks_evidence", timeout: timeout)

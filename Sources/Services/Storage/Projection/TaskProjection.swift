@@ -53,8 +53,12 @@ public struct TaskProjection: Sendable {
             let rows = try await pool.query(
                 ProjectionRow.history, operation: "projection_history", timeout: limits.writeDeadline)
             let stored = try ProjectionRow.mark(rows)
-            return HistoryMark(
-                auditNumber: min(stored.auditNumber, state.auditHead.persistedNumber), events: stored.events)
+            var events = stored.events
+            // PostgreSQL's events after a fork are not those of the state.
+            if events.generation < state.generation, let fork = RollbackRecord.acceptedFork(in: state) {
+                events = min(events, fork)
+            }
+            return HistoryMark(auditNumber: min(stored.auditNumber, state.auditHead.persistedNumber), events: events)
         } catch {
             throw StorageError(error)
         }
@@ -131,7 +135,7 @@ public struct TaskProjection: Sendable {
         }
         var plan = batch.plan
         // A key can be retired while a prepared batch waits, so sealing comes last.
-        for (key, problem) in await plan.journal.seal(with: journal.vault) {
+        for (key, problem) in try await plan.journal.seal(with: journal.vault) {
             logger.error(
                 "cannot keep the checkpoints of a failed task for a resume",
                 metadata: ["task_id": "\(key.id)", "reason": "\(problem)"])

@@ -30,21 +30,21 @@ public final class AuditQueries: Sendable {
         return try await last(of: cluster)?.number ?? 0 < state.auditHead.persistedNumber
     }
 
-    /// What was done after a state, by its generation or a later one, oldest first: also what is no part of the chain any more.
+    /// What was done after a record, by its generation or a later one, oldest first: also what is no part of the chain any more.
     ///
     /// - Parameter cluster: as the database has it.
     /// - Throws: what `records` throws.
     public func lines(
-        exceptActions actions: [String], after state: ClusterState, of cluster: ClusterIdentity
+        exceptActions actions: [String], afterRecord number: UInt64, generation: UInt16, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [String] {
         let sql = """
             SELECT generation, number, line FROM audit_logs
             WHERE action <> ALL ($1) AND result = 'done' AND number > $2 AND (generation, number) > ($3::integer, $4)
             ORDER BY generation, number LIMIT $5
             """
-        var (lines, last): ([String], [PostgresValue]) = ([], [.int8(Int64(state.generation)), .int8(0)])
+        var (lines, last): ([String], [PostgresValue]) = ([], [.int8(Int64(generation)), .int8(0)])
         while true {
-            let values: [PostgresValue] = [.textArray(actions), .int8(Int64(clamping: state.auditHead.number))]
+            let values: [PostgresValue] = [.textArray(actions), .int8(Int64(clamping: number))]
             let rows = try await pool.rows(
                 PostgresStatement(sql, values + last + [.int8(Int64(limits.pageRecords))]), of: cluster,
                 operation: "audit_read", timeout: limits.figuresDeadline)

@@ -122,7 +122,7 @@ final class TestNode: Sendable {
             GatewayRoutes(context, router: router, journal: journal, files: files),
             ProviderRoutes(context, router: router, catalogue: catalogue), ProviderChecks(context, router: router),
             AgentRoutes(context, catalog: services.catalog, router: router, mcp: nil, database: api.database),
-            ClusterRoutes(context, catalog: services.catalog),
+            ClusterRoutes(context, catalog: services.catalog), RollbackRoutes(context, check: nil),
             AccountRoutes(context, accounts: accounts), BrowserSessions(context, accounts: accounts),
             TeamRoutes(context),
             StartedWorkRoutes(

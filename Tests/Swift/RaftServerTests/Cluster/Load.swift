@@ -31,7 +31,7 @@ final class Load: Sendable {
                 told.withLock { told in
                     switch error {
                     case .stopped: told.unknown.insert(value)
-                    case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull, .tooLarge, .cancelled:
+                    case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull, .rolledBack, .tooLarge, .cancelled:
                         told.failed[value] = error
                     }
                 }
