@@ -75,6 +75,8 @@ struct ServerRecovery {
         let bootstrap = opened.identity.joins ? .empty : configuration.bootstrap
         var restored = try restore(opened, stored: stored, bootstrap: bootstrap)
         let crashes: CrashGuard
+        // A full disk must not prevent the start.
+        try? CrashFile.discardCrashesOfOtherBinaries(configuration.folder)
         do {
             crashes = try CrashGuard(folder: configuration.folder, snapshot: restored.snapshot.position.index)
         } catch {

@@ -6,6 +6,7 @@ import Raft
 /// and an operator's command may write at any time.
 final class CrashFile: Sendable {
     static let name = "crashes"
+    private static let binaryName = "crashes.binary"
     /// A record that is pruned at every start stays far below.
     private static let maximumBytes = 64 << 10
 
@@ -47,6 +48,29 @@ final class CrashFile: Sendable {
             throw SnapshotStore.Failure.io(operation: "rename", path: path, errno: errno)
         }
         try SnapshotFile.syncFolder(folder)
+    }
+
+    /// Discards the crashes of another binary, so that an upgrade which fixes them needs no `amas rescue retry`.
+    static func discardCrashesOfOtherBinaries(_ folder: String, binary: String = runningBinary) throws {
+        let path = "\(folder)/\(binaryName)"
+        let bytes = Array(binary.utf8)
+        if let file = try? SnapshotFile(reading: path), file.length == bytes.count,
+            try file.read(at: 0, count: bytes.count) == bytes
+        {
+            return
+        }
+        // The binary is recorded first. Otherwise a full disk would discard this binary's crashes at every start.
+        let file = try SnapshotFile(creating: path)
+        try file.write(bytes[...])
+        try file.sync()
+        if try read(folder).suspects != nil { try open(folder).append("retry") }
+    }
+
+    /// The size and the modification time of the executable.
+    private static var runningBinary: String {
+        var status = stat()
+        stat("/proc/self/exe", &status)
+        return "\(status.st_size) \(status.st_mtim.tv_sec)\n"
     }
 
     /// Durable on return.

@@ -78,6 +78,11 @@ struct CrashGuard {
     }
 }
 
+/// Lets the line that a crash logs name a single entry of the batch that is being applied.
+public enum CrashReport {
+    public static func willApply(_ entry: Entry) { amas_crash_at_entry(entry.index.rawValue) }
+}
+
 /// What an operator can do about a node in rescue mode. Both take effect when it starts again; durable on return.
 public enum Rescue {
     /// Has the node pass over the entry at which it is in rescue mode.

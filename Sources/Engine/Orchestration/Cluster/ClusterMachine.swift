@@ -119,6 +119,7 @@ final class ClusterMachine: ReplicatedStateMachine {
         for entry in entries {
             let span = isTraced ? entry.startApplySpan() : nil
             defer { span?.end() }
+            CrashReport.willApply(entry)
             let result: Applied
             switch entry.kind {
             case .command:

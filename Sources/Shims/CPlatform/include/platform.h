@@ -25,3 +25,5 @@ void amas_socket_set_patience(int socket, int seconds);
 int amas_crash_watch(int file);
 /// What the calling thread is at, as a range of numbers above 0; 0 and 0 for nothing. A crash appends "crashed FIRST LAST\n".
 void amas_crash_at(uint64_t first, uint64_t last);
+/// The entry of that range which the calling thread is applying. A crash names it on standard error.
+void amas_crash_at_entry(uint64_t index);
