@@ -142,7 +142,7 @@ struct ProjectionTests {
         #expect(try cluster.persist(Array(items.prefix(3))).outcome == .done(count: 3))
     }
 
-    @Test("lists are newest first, by tenant, page by page")
+    @Test("lists are newest first, by tenant, up to a limit")
     func lists() throws {
         var cluster = try Cluster(nodes: 1, slots: 20)
         for number in 0..<7 {
@@ -150,16 +150,12 @@ struct ProjectionTests {
             try cluster.submit("o\(number)", tenant: "other")
         }
         try cluster.start("t2")
-        var ids: [String] = []
-        var before: Revision?
-        repeat {
-            let page = cluster.state.tasks(tenant: "default", before: before, limit: 3)
-            ids += page.tasks.map(\.key.id)
-            before = page.next
-        } while before != nil
-        #expect(ids == ["t6", "t5", "t4", "t3", "t2", "t1", "t0"])
+        let all = cluster.state.tasks(tenant: "default", limit: 7)
+        #expect(all.tasks.map(\.key.id) == ["t6", "t5", "t4", "t3", "t2", "t1", "t0"] && !all.hasMore)
+        let newest = cluster.state.tasks(tenant: "default", limit: 3)
+        #expect(newest.tasks.map(\.key.id) == ["t6", "t5", "t4"] && newest.hasMore)
         let executing = cluster.state.tasks(tenant: "default", limit: 3) { $0.status == .executing }
-        #expect(executing.tasks.map(\.key.id) == ["t2"] && executing.next == nil)
+        #expect(executing.tasks.map(\.key.id) == ["t2"] && !executing.hasMore)
         #expect(cluster.state.tasks(tenant: "nobody", limit: 3).tasks.isEmpty)
     }
 }

@@ -106,23 +106,20 @@ extension ClusterState {
 
     /// A tenant's tasks that are still here, newest first.
     ///
-    /// - Parameters:
-    ///   - before: where the last page ended.
-    ///   - limit: the most tasks to return. Tasks that `isIncluded` refuses cost time but not room.
-    public func tasks(
-        tenant: String, before: Revision? = nil, limit: Int, where isIncluded: (TaskView) -> Bool = { _ in true }
-    ) -> TaskPage {
-        guard limit > 0, tenant.utf8.count <= TaskKey.maximumTenantBytes else { return TaskPage(tasks: [], next: nil) }
+    /// - Parameter limit: the most tasks to return. Tasks that `isIncluded` refuses cost time but not room.
+    public func tasks(tenant: String, limit: Int, where isIncluded: (TaskView) -> Bool = { _ in true }) -> TaskPage {
+        guard limit > 0, tenant.utf8.count <= TaskKey.maximumTenantBytes else {
+            return TaskPage(tasks: [], hasMore: false)
+        }
         let bound = TaskKey(beforeTasksOf: tenant)
         var tasks: [TaskView] = []
-        for created in indexes.created.from(CreatedKey(task: bound, revision: before?.rawValue ?? .max)) {
+        for created in indexes.created.from(CreatedKey(task: bound, revision: .max)) {
             guard created.task.hasSameTenant(as: bound) else { break }
-            if let before, created.revision >= before.rawValue { continue }
             guard let view = task(created.task), isIncluded(view) else { continue }
-            if tasks.count == limit { return TaskPage(tasks: tasks, next: tasks.last.map(\.createdRevision)) }
+            if tasks.count == limit { return TaskPage(tasks: tasks, hasMore: true) }
             tasks.append(view)
         }
-        return TaskPage(tasks: tasks, next: nil)
+        return TaskPage(tasks: tasks, hasMore: false)
     }
 
     /// What PostgreSQL has not taken, oldest change first, up to a number of tasks and of bytes (at least one task).
@@ -170,6 +167,6 @@ extension ClusterState {
 }
 
 extension TaskView {
-    /// The revision that created it: the cursor of lists.
+    /// The revision that created it, which the children of one batch share.
     public var createdRevision: Revision { Revision(rawValue: record.createdRevision) }
 }

@@ -37,8 +37,7 @@ public struct StepView: Sendable {
 /// Some of a tenant's tasks, newest first.
 public struct TaskPage: Sendable {
     public let tasks: [TaskView]
-    /// Where the next page begins; nil at the end.
-    public let next: Revision?
+    public let hasMore: Bool
 }
 
 /// What is left of a task that was evicted: its end, and where PostgreSQL must have come to know of it.

@@ -43,6 +43,6 @@ extension FailureSamples {
         let page = state.tasks(tenant: filter.tenant, limit: limits.tasks) { task in
             task.status == .failed && filter.matches(task)
         }
-        self.init(samples: page.tasks.map { FailureSample($0) }, isTruncated: page.next != nil)
+        self.init(samples: page.tasks.map { FailureSample($0) }, isTruncated: page.hasMore)
     }
 }
