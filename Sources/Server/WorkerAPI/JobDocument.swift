@@ -135,7 +135,7 @@ struct JobDocument {
                 json.field("dry_replay", job.isDryReplay)
                 json.field("features", strings: features)
                 json.field("attempt", job.record.claims)
-                json.field("idempotency_key", "\(job.task.key.id).\(job.task.record.runAttempt).\(job.record.step)")
+                json.field("idempotency_key", "\(job.task.idempotencyKey).\(job.record.step)")
                 json.field("title", spec.title)
                 json.field("description", spec.description_p)
                 json.field("task_type", spec.taskType)

@@ -20,8 +20,21 @@ extension ClusterState {
         case .command(let envelope, let command):
             try checkSupport(of: command, at: index)
             begin(index: index, term: term, envelope: envelope)
-            return run(command, envelope)
+            return mayUnderflow(in: command) ? runOrRepair(command, envelope) : run(command, envelope)
         }
+    }
+
+    /// Applies an entry of version 13 as release e6bd86d does, unless that release would trap in it.
+    private mutating func runOrRepair(_ command: Command, _ envelope: Envelope) -> Applied {
+        var released = self
+        let applied = released.run(command, envelope)
+        guard released.indexes.conversations.hasUnderflowed else {
+            self = released
+            return applied
+        }
+        entry.replacesTrap = true
+        separateSharedIncarnations()
+        return run(command, envelope)
     }
 
     /// Advances past an entry of Raft's own: a leader's no-op, or a configuration, which gives the members their roles.
@@ -204,9 +217,7 @@ extension ClusterState {
             entry.bodyBytes = UInt64(envelope.decodedBodyLength)
         }
         entry.wallTime = position.wallTime
-        entry.movesLeft = limits.movesPerEntry
-        entry.assignmentsLeft = limits.assignmentsPerEntry
-        entry.forgottenLeft = limits.forgottenRowsPerEntry
+        entry.renewBounds(limits)
         entry.changes.begin(previous: position.hash, index: index, now: position.now)
         precondition(entry.events.isEmpty && entry.assignments.isEmpty, "the entry before was sealed")
         if envelope != nil { trackClock(since: previous) }

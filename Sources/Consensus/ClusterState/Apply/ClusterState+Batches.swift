@@ -1,3 +1,4 @@
+import Raft
 import SwiftProtobuf
 
 /// Applies the commands of a worker's flush in one entry (`design/flushes.md`).
@@ -5,6 +6,7 @@ extension ClusterState {
     public static let batchesSince: UInt32 = 13
     /// A claim may follow them.
     public static let commandsPerBatch: Int = 128
+    private static let commandNumberBits: UInt64 = 8
 
     public var supportsBatches: Bool { machineVersion >= Self.batchesSince }
 
@@ -14,15 +16,44 @@ extension ClusterState {
         var brokenChains: Set<UInt32> = []
         var outcomes: [Outcome] = []
         for batched in batch.commands {
-            let outcome = brokenChains.contains(batched.chain) ? Outcome.skipped : perform(inBatch: batched)
+            guard !brokenChains.contains(batched.chain) else {
+                outcomes.append(.skipped)
+                continue
+            }
+            if hasIndependentBatchCommands {
+                begin(batched, isFirst: outcomes.isEmpty)
+            } else if batched.isClaim {
+                offerReadySteps()
+            }
+            let outcome = perform(inBatch: batched)
             if outcome.breaksChain { brokenChains.insert(batched.chain) }
             outcomes.append(outcome)
         }
         return .batch(outcomes)
     }
 
+    /// Ends the previous command as the end of its entry would, and gives this one what an entry of its own would have.
+    private mutating func begin(_ batched: BatchedCommand, isFirst: Bool) {
+        if !isFirst {
+            continueWork()
+            trimEvents()
+            entry.renewBounds(limits)
+            entry.commandNumber += 1
+            entry.earlierAssignments = entry.assignments.count
+        }
+        // Admission reads the size, and only a child is subject to admission.
+        if case .childSpawned = batched.body {
+            entry.bodyBytes = UInt64(CanonicalEncoder.bytes(of: batched.command).count)
+        }
+    }
+
+    /// A number that orders the commands of the log, also those of one batch.
+    var commandPosition: UInt64 {
+        let index = position.index.rawValue
+        return hasIndependentBatchCommands ? index << Self.commandNumberBits | entry.commandNumber : index
+    }
+
     private mutating func perform(inBatch batched: BatchedCommand) -> Outcome {
-        if batched.isClaim { offerReadySteps() }
         let outcome = perform(batched.command)
         guard case .streamsWritten(let command) = batched.body, case .done = outcome else { return outcome }
         // A write is ignored rather than rejected, but a checkpoint must not be stored without the items before it.

@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Raft
 import SwiftProtobuf
+import TextEncoding
 
 /// Tasks that a worker's step starts (`design/state.md` 39).
 extension ClusterState {
@@ -24,6 +25,10 @@ extension ClusterState {
         spec.lineage.attached = command.child.isDetached ? 0 : record.lineage.attached + 1
         spec.lineage.clearConversation()
         if let address = conversationAddress(of: place.task, record) { spec.lineage.conversation = address }
+        if machineVersion >= Self.derivedChildKeysSince {
+            let call = "\(record.idempotencyKey(of: place.task)).\(place.step)/\(command.name)"
+            spec.lineage.callDigest = Data(SHA256.hash(Array(call.utf8)).bytes.prefix(Lineage.callDigestBytes))
+        }
         spec.asksForBudget = parent.asksForBudget
         if let inherited = budget(of: place.task), spec.budgetMicroUsd == 0 || inherited < spec.budgetMicroUsd {
             if machineVersion >= Self.budgetChangesSince { spec.ownBudgetMicroUsd = spec.budgetMicroUsd }
@@ -146,7 +151,18 @@ extension ClusterState {
     }
 }
 
+extension TaskView {
+    /// What the idempotency keys of the current run start with.
+    public var idempotencyKey: String { record.idempotencyKey(of: key) }
+}
+
 extension TaskRecord {
+    /// A child that is started again after a restore has another ID, so its first run uses the parent's call instead.
+    fileprivate func idempotencyKey(of key: TaskKey) -> String {
+        guard runAttempt == 1, !lineage.callDigest.isEmpty else { return "\(key.id).\(runAttempt)" }
+        return "child_\(Hexadecimal.text(lineage.callDigest)).1"
+    }
+
     fileprivate func isAttached(to ancestor: TaskKey, at key: TaskKey) -> Bool {
         ancestors(of: key).prefix(Int(lineage.attached)).contains(ancestor)
     }

@@ -54,6 +54,7 @@ extension ClusterState {
         changeCluster { $0.machineVersion = command.version }
         startTrackingClock()
         startReview()
+        separateSharedIncarnations()
         return .done(count: 1)
     }
 

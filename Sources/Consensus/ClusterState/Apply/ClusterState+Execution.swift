@@ -61,7 +61,7 @@ extension ClusterState {
     /// kills whoever begins it is found out however quick it is.
     mutating func beginAssigned() {
         guard machineVersion >= Self.promptStepsSince else { return }
-        for case .assigned(let key, _) in entry.assignments {
+        for case .assigned(let key, _) in entry.assignments.dropFirst(entry.earlierAssignments) {
             guard var record = tables.tasks[key], record.status == .assigned else { continue }
             // Its next node may have died in the same failure, and must not count as a second death.
             if record.nodeDeaths > 0, machineVersion >= Self.confirmedRestartSince { continue }

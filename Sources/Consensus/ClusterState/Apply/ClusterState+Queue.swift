@@ -15,7 +15,7 @@ extension ClusterState {
     /// Gives a task its place in the queue, or the free slot at once if nobody waits. The caller writes the record.
     mutating func makeRunnable(_ record: inout TaskRecord, at key: TaskKey, principal: String) {
         precondition(record.isRunnable, "the task waits for nothing but a slot")
-        record.queueIndex = position.index.rawValue
+        record.queueIndex = commandPosition
         record.queueTag = 0
         if machineVersion >= Self.waitingSince { record.queuedAt = position.now.microseconds }
         guard record.routeCode == .node else { return }

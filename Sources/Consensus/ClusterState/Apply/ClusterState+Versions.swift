@@ -2,7 +2,7 @@
 /// The numbers are part of the stored format and never change.
 extension ClusterState {
     /// The newest state machine version that this build can apply.
-    public static let supportedMachineVersion: UInt32 = 13
+    public static let supportedMachineVersion: UInt32 = 14
 
     // MARK: Version 2
 
@@ -128,8 +128,16 @@ extension ClusterState {
     /// Records of completed tasks, and backtests.
     public static let backtestsSince: UInt32 = 13
 
+    // MARK: Version 14
+
+    /// A command has the same effect in a batch as in an entry of its own.
+    public static let independentBatchCommandsSince: UInt32 = 14
+    /// A child's idempotency keys are derived from the call that has started it.
+    public static let derivedChildKeysSince: UInt32 = 14
+
     // MARK: Active features
 
+    var hasIndependentBatchCommands: Bool { machineVersion >= Self.independentBatchCommandsSince }
     public var keepsJournal: Bool { machineVersion >= Self.journalSince }
     public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
     public var keepsUsage: Bool { machineVersion >= Self.usageSince }

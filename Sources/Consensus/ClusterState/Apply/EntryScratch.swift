@@ -20,6 +20,18 @@ struct EntryScratch: Sendable {
     var movesLeft = 0
     var assignmentsLeft = 0
     var forgottenLeft = 0
+    /// From version 14, the number of commands of the entry's batch that have been applied.
+    var commandNumber: UInt64 = 0
+    /// The changes in `assignments` that earlier commands of the batch have made.
+    var earlierAssignments = 0
+    /// Release e6bd86d traps in this entry, so no other build's result has to be matched.
+    var replacesTrap = false
+
+    mutating func renewBounds(_ limits: Limits) {
+        movesLeft = limits.movesPerEntry
+        assignmentsLeft = limits.assignmentsPerEntry
+        forgottenLeft = limits.forgottenRowsPerEntry
+    }
 
     mutating func reset() {
         changes.end()
@@ -36,5 +48,8 @@ struct EntryScratch: Sendable {
         journal = JournalChanges()
         newLeases = []
         totals = nil
+        commandNumber = 0
+        earlierAssignments = 0
+        replacesTrap = false
     }
 }

@@ -31,7 +31,9 @@ extension TaskSpec {
             return .invalid(field: "concurrency_key")
         }
         if steps.contains(where: { over($0.queue, limits.identifierBytes) }) { return .invalid(field: "steps.queue") }
-        if hasLineage, version < ClusterState.suspensionsSince || !lineage.isValid(limits) {
+        let lineageSince =
+            lineage.callDigest.isEmpty ? ClusterState.suspensionsSince : ClusterState.derivedChildKeysSince
+        if hasLineage, version < lineageSince || !lineage.isValid(limits) {
             return .invalid(field: "lineage")
         }
         if hasAutomation, !automation.isBounded(limits) { return .invalid(field: "automation") }

@@ -29,6 +29,8 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .executeTask(let command) where !command.archive.spec.lineage.callDigest.isEmpty:
+            ClusterState.derivedChildKeysSince
         case .queueDeployed, .taskMoved, .replayRequested, .replayReported: ClusterState.workerVersionsSince
         case _ where body?.hasVersionFields == true: ClusterState.workerVersionsSince
         case .backtestRequested, .backtestScored, .backtestEnded: ClusterState.backtestsSince

@@ -45,7 +45,8 @@ extension ClusterState {
         let copy = command.archived
         let isRestored = waiting.load.code == .restored
         let isNewer =
-            copy.hasHead ? copy.head.changedRevision > waiting.changedRevision : copy.incarnation > waiting.incarnation
+            copy.hasHead
+            ? copy.head.changedRevision > waiting.changedRevision : copy.incarnation > waiting.createdRevision
         if waiting.load.code == .discarded {
             replace(waiting, with: command)
         } else if isNewer, isRestored || waiting.load.restoredTurns > 0 {
@@ -119,6 +120,7 @@ extension ClusterState {
         old.load = waiting.load
         let turns = Array(residentTurns(of: old))
         for turn in turns { removeTurn(turn.number, of: &old) }
+        if indexes.conversations.hasUnderflowed { return }
         removeConversation(old.incarnation)
 
         var conversation = found ?? emptyConversation(old.name, tenant: old.tenant)

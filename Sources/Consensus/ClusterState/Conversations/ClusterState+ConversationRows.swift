@@ -100,14 +100,17 @@ extension ClusterState {
     ) where Held.Record: PayloadBearing {
         indexes.payloadsChanged(from: old?.record.payloadParts ?? [], to: new?.record.payloadParts ?? [])
         if let new { conversation.rowBytes += new.footprint + ConversationLimits.rowOverheadBytes }
-        if let old { conversation.rowBytes -= old.footprint + ConversationLimits.rowOverheadBytes }
+        guard let old else { return }
+        let removed = old.footprint + ConversationLimits.rowOverheadBytes
+        conversation.rowBytes = indexes.conversations.subtract(removed, from: conversation.rowBytes)
     }
 
     /// Whether the rows of a snapshot fit together as apply expects.
     var areConversationsConsistent: Bool {
-        var turnCount = 0
+        let shared = indexes.conversations.hasSharedIncarnation ? sharedIncarnations : []
+        var turnCount = shared.reduce(0) { $0 + turnRows(of: $1).count }
         var itemCount = 0
-        for (key, row) in tables.conversations.rows {
+        for (key, row) in tables.conversations.rows where !shared.contains(key.value) {
             let conversation = row.record
             let start = ConversationRowKey(key.value, UInt64.min)
             var bytes: UInt64 = 0

@@ -46,17 +46,13 @@ extension ClusterState {
         var turn = TurnRecord()
         turn.messageKey = request.messageKey
         turn.reportsTo = tables.tasks[task]?.lineage.conversation.incarnation ?? 0
-        conversation.number(&turn)
         turn.tenant = task.tenant
         turn.taskID = task.id
         turn.sender = sender
         turn.isPublic = request.isPublic || request.token != 0
         turn.message = keep(request.message)
         turn.createdWall = entry.wallTime
-        putTurn(turn, of: &conversation)
-        conversation.queuedTurns.append(turn.number)
-        markActive(&conversation)
-        putConversation(conversation)
+        enqueue(&turn, in: &conversation)
         // The first turn would be running if it did not have to wait for the load.
         let current = conversation.hasLoad ? conversation.openTurns[0] : conversation.runningTurn
         guard request.ifBusyCode == .interrupt, current != turn.number,
@@ -68,10 +64,33 @@ extension ClusterState {
         cancel(&record, at: running)
     }
 
+    mutating func enqueue(_ turn: inout TurnRecord, in conversation: inout ConversationRecord) {
+        conversation.number(&turn)
+        putTurn(turn, of: &conversation)
+        conversation.queuedTurns.append(turn.number)
+        markActive(&conversation)
+        putConversation(conversation)
+    }
+
     /// A placeholder, if PostgreSQL may have a conversation of this name.
-    func newConversation(_ name: ConversationName) -> ConversationRecord {
+    mutating func newConversation(_ name: ConversationName) -> ConversationRecord {
+        // Only reports share an entry, and a report never starts a conversation.
+        if tables.conversations.rows.contains(NumberKey(currentRevision.rawValue)) {
+            if hasIndependentBatchCommands || entry.replacesTrap { return provisionalPlaceholder(name, entry.tenant) }
+            indexes.conversations.hasSharedIncarnation = true
+        }
         var conversation = emptyConversation(name, tenant: entry.tenant)
         if mayBeArchived(name, tenant: entry.tenant) { conversation.load.requestedAt = position.now.microseconds }
+        return conversation
+    }
+
+    /// A placeholder for an entry whose revision may be the incarnation of another conversation. Its own is a revision
+    /// of generation 0, which no entry has. That number comes round again after 2^32 entries, long after its load.
+    func provisionalPlaceholder(_ name: ConversationName, _ tenant: String) -> ConversationRecord {
+        var conversation = emptyConversation(name, tenant: tenant)
+        conversation.load.requestedAt = position.now.microseconds
+        conversation.incarnation = (UInt64(UInt32(truncatingIfNeeded: position.index.rawValue)) << 16) + 1
+        while tables.conversations.rows.contains(NumberKey(conversation.incarnation)) { conversation.incarnation += 1 }
         return conversation
     }
 

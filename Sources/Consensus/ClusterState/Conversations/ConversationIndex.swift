@@ -12,6 +12,27 @@ struct ConversationIndex: Sendable {
     private(set) var unusedPackBytes: Int = 0
     private(set) var unusedPackBytesByUser: OrderedMap<UserKey, Int> = OrderedMap()
     var archive = ConversationArchiveIndex()
+    /// Two placeholders have got the same incarnation, which only version 13 allows.
+    var hasSharedIncarnation = false
+    /// A byte count has underflowed because of that. The state is then discarded.
+    private(set) var hasUnderflowed = false
+
+    init() {}
+
+    init(_ tables: Tables) {
+        for (_, row) in tables.conversations.rows { conversationChanged(from: nil, to: row.record) }
+        for (key, row) in tables.turns.rows { turnChanged(key, from: nil, to: row.record) }
+        for (digest, row) in tables.conversationTombstones.rows {
+            archive.tombstoneChanged(digest, from: nil, to: row.record)
+        }
+    }
+
+    mutating func subtract(_ removed: UInt64, from bytes: UInt64) -> UInt64 {
+        guard removed > bytes else { return bytes - removed }
+        precondition(hasSharedIncarnation, "a conversation's byte count includes all of its rows")
+        hasUnderflowed = true
+        return 0
+    }
 
     mutating func conversationChanged(from old: ConversationRecord?, to new: ConversationRecord?) {
         guard let record = new ?? old else { return }
@@ -31,7 +52,7 @@ struct ConversationIndex: Sendable {
         let removed: UInt64 = old?.footprint ?? 0
         bytes = bytes + added - removed
         let owner = record.name.ownerKey(tenant: record.tenant)
-        let owned: UInt64 = (ownerBytes[owner] ?? 0) + added - removed
+        let owned = subtract(removed, from: (ownerBytes[owner] ?? 0) + added)
         if owned == 0 { ownerBytes.removeValue(forKey: owner) } else { ownerBytes.updateValue(owned, forKey: owner) }
     }
 

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Raft
 import SwiftProtobuf
 
 extension ConversationName {
@@ -72,6 +73,8 @@ extension ConversationRecord: PayloadBearing {
 
     /// It has no state and history of its own until it is loaded.
     public var isPlaceholder: Bool { hasLoad && load.code != .restored }
+    /// A provisional incarnation is no revision of an entry. Its placeholder has not changed since it was created.
+    var createdRevision: UInt64 { Revision(rawValue: incarnation).generation == 0 ? changedRevision : incarnation }
     public var turnsEnd: UInt64 { UInt64(lastTurn) + 1 }
     var openTurns: [UInt32] { runningTurn == 0 ? queuedTurns : [runningTurn] + queuedTurns }
     var payloadParts: [PayloadPart] { state.parts }

@@ -721,7 +721,7 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._createdRevision = newValue}
   }
 
-  /// Start tag of fair queuing, then the log index at which the task became runnable.
+  /// Start tag of fair queuing, then the place in the log at which the task became runnable.
   public var queueTag: UInt64 {
     get {_storage._queueTag}
     set {_uniqueStorage()._queueTag = newValue}

@@ -10,6 +10,11 @@
 
 /// Durable waits, messages and child tasks (since 12).
 
+#if canImport(FoundationEssentials)
+public import FoundationEssentials
+#else
+public import Foundation
+#endif
 public import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -315,6 +320,9 @@ public nonisolated struct Lineage: Sendable {
 
   /// A cancellation of one of this many nearest ancestors cancels the task.
   public var attached: UInt32 = 0
+
+  /// Of the parent's idempotency key and the name of its call (since 14).
+  public var callDigest: Data = Data()
 
   /// Present if an ancestor is a turn (since 13).
   public var conversation: ConversationAddress {
@@ -709,7 +717,7 @@ nonisolated extension ChildRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lineage"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ancestors\0\u{1}attached\0\u{2}Z\u{3}conversation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ancestors\0\u{1}attached\0\u{3}call_digest\0\u{2}Y\u{3}conversation\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -719,6 +727,7 @@ nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.ancestors) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.attached) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.callDigest) }()
       case 220: try { try decoder.decodeSingularMessageField(value: &self._conversation) }()
       default: break
       }
@@ -736,6 +745,9 @@ nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     if self.attached != 0 {
       try visitor.visitSingularUInt32Field(value: self.attached, fieldNumber: 2)
     }
+    if !self.callDigest.isEmpty {
+      try visitor.visitSingularBytesField(value: self.callDigest, fieldNumber: 3)
+    }
     try { if let v = self._conversation {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
     } }()
@@ -745,6 +757,7 @@ nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
   public static func ==(lhs: Lineage, rhs: Lineage) -> Bool {
     if lhs.ancestors != rhs.ancestors {return false}
     if lhs.attached != rhs.attached {return false}
+    if lhs.callDigest != rhs.callDigest {return false}
     if lhs._conversation != rhs._conversation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -193,6 +193,9 @@ extension ClusterState {
         tables.specs.unpack(open)
         tables.steps.unpack(steps)
         tables.results.unpack(open)
+        if !hasIndependentBatchCommands, supportsConversations {
+            indexes.conversations.hasSharedIncarnation = !sharedIncarnations.isEmpty
+        }
     }
 
     private mutating func restorePayloads(of record: some PayloadBearing) -> Bool {

@@ -126,8 +126,10 @@ extension TaskRecord {
 }
 
 extension Lineage {
+    static let callDigestBytes = 16
+
     func isValid(_ limits: Limits) -> Bool {
-        ancestors.count <= limits.ancestors && attached <= ancestors.count
+        ancestors.count <= limits.ancestors && attached <= ancestors.count && callDigest.count <= Self.callDigestBytes
             && ancestors.allSatisfy { $0.utf8.count <= limits.identifierBytes }
             && Set(ancestors.map { Array($0.utf8) }).count == ancestors.count
     }

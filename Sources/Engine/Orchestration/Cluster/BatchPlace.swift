@@ -81,7 +81,8 @@ extension ClusterService {
         }
         var count = rest.count
         while !rest.isEmpty {
-            let commands = rest.prefix(count).map(\.command)
+            var commands = rest.prefix(count).map(\.command)
+            commands.removeSubrange(state.batchLength(of: commands)...)
             let replies: [BatchPlace.Reply]
             do throws(RequestError) {
                 replies = try await outcomes(of: commands, tenant: tenant).map { .success($0) }

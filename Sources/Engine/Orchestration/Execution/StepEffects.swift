@@ -35,7 +35,7 @@ struct StepEffects: EffectLog {
         guard let view = run.cluster.state.task(run.key), view.assignment?.epoch == run.epoch,
             let known = view.record.effect(effect.key, ofStep: ordinal)
         else { throw .cancelled }
-        let marker = "\(run.key.id).\(view.record.runAttempt).\(view.spec.steps[Int(ordinal)].id).\(effect.key)"
+        let marker = "\(view.idempotencyKey).\(view.spec.steps[Int(ordinal)].id).\(effect.key)"
         switch known.stateCode {
         case .uncertain: throw .uncertain(effect: effect.summary)
         case .done: return EffectNotice(marker: marker, past: .done(outcome: known.outcome))

@@ -58,7 +58,7 @@ public struct StepRunner: Sendable {
     /// What a step is given beside its task.
     final class Surroundings: Sendable {
         let taskID: String
-        let runAttempt: UInt32
+        let idempotencyKey: String
         let agents: KnownAgents
         let earlier: [EarlierResult]
         let effects: any EffectLog
@@ -75,14 +75,14 @@ public struct StepRunner: Sendable {
         let progress: @Sendable (AgentProgress) -> Void
 
         init(
-            taskID: String, runAttempt: UInt32, agents: KnownAgents, earlier: [EarlierResult], effects: any EffectLog,
-            checkpoints: (any CheckpointLog)?, account: @escaping Account,
+            taskID: String, idempotencyKey: String, agents: KnownAgents, earlier: [EarlierResult],
+            effects: any EffectLog, checkpoints: (any CheckpointLog)?, account: @escaping Account,
             meter: @escaping @Sendable (any Reasoner) -> any Reasoner, resultLimitBytes: UInt64,
             deadline: ContinuousClock.Instant?, inputs: StepInputs?, journal: StepJournal?, stream: StepStream?,
             progress: @escaping @Sendable (AgentProgress) -> Void
         ) {
             self.taskID = taskID
-            self.runAttempt = runAttempt
+            self.idempotencyKey = idempotencyKey
             self.agents = agents
             self.earlier = earlier
             self.effects = effects
@@ -172,7 +172,7 @@ public struct StepRunner: Sendable {
         return ActionHost(tools) { call throws(AgentError) in
             try await actions(
                 StepAction(
-                    call: call, identity: "\(surroundings.taskID).\(surroundings.runAttempt).\(step.id)",
+                    call: call, identity: "\(surroundings.idempotencyKey).\(step.id)",
                     taskID: surroundings.taskID, user: spec.createdBy, title: spec.title, target: spec.target,
                     earlier: surroundings.earlier, checkpoints: surroundings.checkpoints))
         }

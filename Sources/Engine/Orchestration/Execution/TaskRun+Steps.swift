@@ -68,7 +68,7 @@ extension TaskRun {
         let steps = view.spec.steps
         let journal = runner.journal?.journal(ofStep: ordinal, attempt: view.record.attempt, of: key)
         return StepRunner.Surroundings(
-            taskID: key.id, runAttempt: view.record.runAttempt,
+            taskID: key.id, idempotencyKey: view.idempotencyKey,
             agents: KnownAgents(runner.catalog, in: state, forStep: ordinal, of: view),
             earlier: earlier,
             effects: StepEffects(run: self, ordinal: ordinal),
