@@ -3,17 +3,34 @@ import ClusterState
 import Digests
 import TextEncoding
 
-/// AES-256-GCM keys. The first one seals; all of them open.
+/// AES-256-GCM keys. One of them seals, normally the first; all of them open.
 public struct Keyring: Sendable {
+    struct Key: Sendable, CustomReflectable {
+        let id: String
+        fileprivate let bytes: [UInt8]
+
+        var customMirror: Mirror { Mirror(self, children: ["id": id]) }
+
+        /// - Parameter context: authenticated with the value, so that it cannot be opened in another context.
+        func seal(_ plain: [UInt8], context: [UInt8]) -> SealedBytes {
+            let nonce = Keyring.random(Keyring.nonceBytes)
+            var tag = [UInt8](repeating: 0, count: Keyring.tagBytes)
+            guard let cipher = Keyring.crypt(plain, bytes, nonce, context, tag: &tag, encrypts: true) else {
+                preconditionFailure("OpenSSL cannot encrypt with AES-256-GCM")
+            }
+            return SealedBytes(keyID: id, bytes: nonce + cipher + tag)
+        }
+    }
+
     private static let keyBytes: Int = 32
     private static let nonceBytes: Int = 12
     private static let tagBytes: Int = 16
 
-    private let keys: [(id: String, bytes: [UInt8])]
+    let keys: [Key]
 
     /// - Parameter text: one key of 64 hexadecimal digits per line. Empty lines and `#` comments are ignored.
     public init(text: String) throws(SecretError) {
-        var keys: [(id: String, bytes: [UInt8])] = []
+        var keys: [Key] = []
         for (number, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
             let digits = line.prefix { $0 != "#" }.trimmed
             guard !digits.isEmpty else { continue }
@@ -22,7 +39,7 @@ public struct Keyring: Sendable {
             }
             var digest = StreamDigest()
             digest.update(bytes)
-            keys.append((String(digest.text.prefix(16)), bytes))
+            keys.append(Key(id: String(digest.text.prefix(16)), bytes: bytes))
         }
         guard !keys.isEmpty else { throw .noKeyring("it contains no key") }
         self.keys = keys
@@ -30,16 +47,6 @@ public struct Keyring: Sendable {
 
     /// In the order of the file. An ID is the start of its key's SHA-256 digest, and is not secret.
     var keyIDs: [String] { keys.map(\.id) }
-
-    /// - Parameter context: authenticated with the value, so that it cannot be opened in another context.
-    func seal(_ plain: [UInt8], context: [UInt8]) -> (keyID: String, sealed: [UInt8]) {
-        let nonce = Self.random(Self.nonceBytes)
-        var tag = [UInt8](repeating: 0, count: Self.tagBytes)
-        guard let cipher = Self.crypt(plain, keys[0].bytes, nonce, context, tag: &tag, encrypts: true) else {
-            preconditionFailure("OpenSSL cannot encrypt with AES-256-GCM")
-        }
-        return (keys[0].id, nonce + cipher + tag)
-    }
 
     func open(_ sealed: [UInt8], keyID: String, context: [UInt8]) throws(SecretError) -> [UInt8] {
         guard let key = keys.first(where: { $0.id == keyID }) else { throw .unknownKey(keyID) }

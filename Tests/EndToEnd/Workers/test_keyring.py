@@ -1,4 +1,4 @@
-"""Rotating the keyring's key on three nodes."""
+"""Rotating the keyring's key on three nodes, and a node that has another keyring."""
 
 import contextlib
 import hashlib
@@ -12,7 +12,7 @@ from pathlib import Path
 
 import amas
 import pytest
-from harness import Cluster, eventually, execute, free_port_range, running_cluster
+from harness import NODES, PROJECT, Cluster, eventually, execute, free_port_range, running_cluster
 from support import TIMEOUT, awaited_approval, node_fault
 
 TOKEN = "made-up-token"
@@ -68,6 +68,32 @@ def keyring_command(cluster: Cluster, *arguments: str, exit_code: int = 0) -> st
 
 def listed_keys(cluster: Cluster) -> dict[str, tuple[str, dict]]:
     return {key["key_id"]: (key["status"], key["seals"]) for key in cluster.api("GET", "/keyring")["keys"]}
+
+
+def keyring_problem(cluster: Cluster, node: str) -> str:
+    components = cluster.send("GET", "/api/v1/health", url=cluster.node_url(node)).json["components"]
+    [keyring] = [component for component in components if component["name"] == "keyring"]
+    return "" if keyring["status"] == "ok" else keyring["detail"]
+
+
+def await_problem(cluster: Cluster, text: str) -> None:
+    eventually(lambda: all(text in keyring_problem(cluster, node) for node in NODES), f"all nodes to report {text}")
+
+
+def gauge(cluster: Cluster, node: str, name: str) -> float:
+    lines = cluster.send("GET", "/metrics", url=cluster.node_url(node)).text.splitlines()
+    return next(float(line.split()[1]) for line in lines if line.startswith(f"{name} "))
+
+
+def member_statuses(cluster: Cluster) -> list[str]:
+    return [member["status"] for member in cluster.api("GET", "/cluster")["members"]]
+
+
+def sealed_rows(cluster: Cluster) -> list[str]:
+    """The numbers of rows in PostgreSQL by table and key."""
+    tables = "conversation_rows", "task_resumes"
+    query = " UNION ".join(f"SELECT '{table}', key_id, count(*) FROM {table} GROUP BY 2" for table in tables)
+    return sorted(cluster.psql("-c", query).splitlines())
 
 
 @contextlib.contextmanager
@@ -146,3 +172,92 @@ def test_everything_is_readable_after_a_reseal_and_the_removal_of_the_old_key(
     assert cluster.wait_for(fetching)["status"] == "completed"
     resealed = cluster.api("GET", "/secrets/site")
     assert resealed == secret | {"key_id": key_id(new), "updated_at": resealed["updated_at"]}
+
+
+def test_a_member_with_another_keyring_neither_leads_nor_costs_any_data(cluster, client, serve, tmp_path):
+    key, odd_keyring = (cluster.data / "keyring").read_text().strip(), tmp_path / "keyring"
+    odd_keyring.write_text(secrets.token_hex(32))
+    paid = []
+
+    def count_replies(ctx):
+        ctx.state["replies"] = ctx.state.get("replies", 0) + 1
+        return ctx.state["replies"]
+
+    def pay_and_fail_once(ctx):
+        ctx.step("pay", paid.append, "once")
+        if ctx.attempt == 1:
+            raise amas.NonRetryableError("broken")
+
+    def reply(customer):
+        return client.conversation(chat, customer).ask("hello", timeout=TIMEOUT)
+
+    def await_eviction():
+        eventually(lambda: gauge(cluster, "node1", "amas_conversations") == 0, "the eviction of the conversations")
+
+    def store_secret(name):
+        return cluster.send("POST", "/api/v1/secrets", {"name": name, "value": TOKEN, "host": "git.example.org"})
+
+    chat, payer = serve(count_replies, {"conversation": True}), serve(pay_and_fail_once)
+    cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": 1})
+    assert [reply("old"), reply("idle")] == [1, 1]
+    await_eviction()
+    stored = sealed_rows(cluster)
+
+    with node_fault(cluster, "node3", "kill"):
+        environment = cluster.environment | {"AMAS_SECRETS_KEYRING_FILE": str(odd_keyring)}
+        execute(PROJECT / "cluster/start", "node3", "--data", cluster.data, env=environment)
+        missing = f"the key {key_id(key)} seals stored values and is missing on node3"
+        await_problem(cluster, missing)
+        assert [gauge(cluster, node, "amas_keyring_missing_keys") for node in NODES] == [0, 0, 1]
+        assert [gauge(cluster, node, "amas_keyring_sealing_blocked") for node in NODES] == [1, 1, 1]
+        access = {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
+        assert missing in execute(cluster.amas, "doctor", env=access, exit_codes=(1,))
+        eventually(lambda: member_statuses(cluster) == ["available", "available", "suspended"], "the suspension")
+
+        term = cluster.api("GET", "/cluster")["term"]
+        # The request can fail if the node has already passed leadership on when the result is checked.
+        cluster.send("POST", "/api/v1/cluster/transfer-leadership", {"member_id": 3})
+
+        def has_handed_over():
+            status = cluster.api("GET", "/cluster")
+            return status["term"] >= term + 2 and status["leader"] in ("node1", "node2")
+
+        eventually(has_handed_over, "node3 to lead and to hand leadership over")
+        assert [reply("old"), reply("new")] == [2, 1]
+        # The load balancer repeats on another node what node3 cannot decrypt.
+        for _ in NODES:
+            assert cluster.api("GET", f"/agents/{chat}/conversations/idle")["state"] == {"replies": 1}
+        failed = client.submit(payer)
+        assert client.wait(failed.id, timeout=TIMEOUT).error == "broken"
+        assert "no key in common" in store_secret("refused").text
+
+        odd_keyring.unlink()
+        await_problem(cluster, "node3 has none")
+        assert reply("new") == 2
+        assert sealed_rows(cluster) == stored
+
+        cluster.script("kill", "node3", "KILL")
+        await_eviction()
+        assert reply("new") == 3
+        assert store_secret("accepted").json["key_id"] == key_id(key)
+        parts = f"SELECT DISTINCT key_id FROM task_resumes WHERE task_id = '{failed.id}'"
+        assert eventually(lambda: cluster.psql("-c", parts), "the resume data") == key_id(key)
+    client.resume(failed.id)
+    assert (client.wait(failed.id, timeout=TIMEOUT).status, paid) == ("completed", ["once"])
+
+
+def test_a_cluster_that_has_lost_a_key_keeps_its_leader_and_accepts_the_remedy(cluster):
+    lost, new = (cluster.data / "keyring").read_text().strip(), secrets.token_hex(32)
+    secret = {"value": TOKEN, "host": "git.example.org"}
+    cluster.api("POST", "/secrets", {"name": "lost", **secret})
+
+    write_keyring(cluster, new)
+    await_problem(cluster, f"no running member has the key {key_id(lost)}")
+    term = cluster.api("GET", "/cluster")["term"]
+    assert cluster.api("PUT", "/secrets/lost", secret)["key_id"] == key_id(new)
+    assert cluster.wait_for(cluster.submit("Runs without the key"))["status"] == "completed"
+    assert member_statuses(cluster) == ["available"] * 3
+    assert cluster.api("GET", "/cluster")["term"] == term
+
+    write_keyring(cluster, new, lost)
+    eventually(lambda: not any(keyring_problem(cluster, node) for node in NODES), "all nodes to be healthy")

@@ -62,6 +62,10 @@ extension PlatformSession {
             let state = log.state
             if let token = try await stored(integration, in: state).token, isUsable(token, rejected) { return token }
             guard !state.isPaused else { throw .notSent("token refresh is paused; resume automation") }
+            // The refresh token must not be spent if its successor cannot be stored.
+            try await Setback.catching { [automation] () throws(AutomationError) in
+                try await automation.checkSealing()
+            }
             let (held, deadline) = (state.document(.status, lease), ContinuousClock.now + timeout)
             if held?.record.dueWall ?? 0 <= automation.now {
                 var transaction = Transaction()

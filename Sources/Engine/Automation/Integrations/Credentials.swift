@@ -40,9 +40,18 @@ extension Automation {
             try await vault.seal(
                 Secret(String(decoding: plain, as: UTF8.self)), in: &change.record, tenant: tenant, name: change.name)
         } catch {
-            throw .conflict(error.description)
+            throw AutomationError(sealing: error)
         }
         return change
+    }
+
+    /// Fails if credentials could not be stored now.
+    func checkSealing() async throws(AutomationError) {
+        do throws(SecretError) {
+            try await vault.checkSealing()
+        } catch {
+            throw AutomationError(sealing: error)
+        }
     }
 
     func removing(secretOf integration: Integration, in state: ClusterState) -> SecretChanged {
@@ -69,6 +78,12 @@ extension Automation {
         } catch {
             throw error == .damaged ? .conflict(error.description) : .unavailable(error.description)
         }
+    }
+}
+
+extension AutomationError {
+    fileprivate init(sealing error: SecretError) {
+        self = error.isTemporary ? .unavailable(error.description) : .conflict(error.description)
     }
 }
 

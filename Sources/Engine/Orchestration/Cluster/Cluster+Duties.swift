@@ -107,7 +107,8 @@ extension Cluster {
         if status.logTrouble?.isOfRoom == true { return .diskStall }
         if isDraining || state.shallDrain(identity.node) { return .drain }
         // What it has not written it does not apply: tasks that it was given would wait for its disk.
-        return status.logTrouble == .stalled || status.stalledThread == .apply ? .lag : nil
+        if status.logTrouble == .stalled || status.stalledThread == .apply { return .lag }
+        return shouldLeaveTasksToKeyHolders(in: state) ? .quarantine : nil
     }
 
     /// No new tasks for this node; what runs goes on. A node whose disk takes nothing may not see for hours that it was heard.

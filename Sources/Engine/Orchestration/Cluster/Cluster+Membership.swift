@@ -106,21 +106,34 @@ extension Cluster {
 
     // MARK: Leadership
 
-    /// A leader that shall drain, or whose log's disk is in trouble, gives the lead to the voter with the most of the log, of those
-    /// that stay and have none. So does one whose clock the majority contradicts.
+    /// Hands leadership to a healthy voter if this node is draining, has a disk fault or a skewed clock, or lacks a key
+    /// that the voter has. Only the first two are reasons to choose a voter that lacks one of this node's keys, which
+    /// would otherwise hand leadership back.
     func leaveLead(_ status: ServerStatus, _ state: ClusterState) {
         let mustLeave = state.shallDrain(identity.node) || status.logTrouble != nil || status.stalledThread == .apply
         let clocks = server.clock.status
-        guard mustLeave || clocks.shouldHandOver else { return }
-        let successor = status.peers
-            .filter { peer in
-                status.membership.voters.contains(peer.id) && peer.isReachable && !state.shallDrain(peer.id)
-                    && state.node(peer.id)?.hasDiskTrouble != true && (mustLeave || !clocks.skewed.contains(peer.id))
-            }
-            .max { $0.match < $1.match }
-        guard let successor,
+        let keyHolders = membersWithMoreKeys(in: state).map(\.id)
+        guard mustLeave || clocks.shouldHandOver || !keyHolders.isEmpty else { return }
+        let healthy = status.peers.filter { peer in
+            status.membership.voters.contains(peer.id) && peer.isReachable && !state.shallDrain(peer.id)
+                && state.node(peer.id)?.hasDiskTrouble != true
+        }
+        let coverage = keyringCoverage
+        let withSameKeys = healthy.filter { !coverage.lacksKey($0.id, of: identity.node) }
+        var candidates = healthy.filter { keyHolders.contains($0.id) }
+        if candidates.isEmpty, mustLeave {
+            candidates = withSameKeys.isEmpty ? healthy : withSameKeys
+        } else if candidates.isEmpty, clocks.shouldHandOver {
+            candidates = withSameKeys.filter { !clocks.skewed.contains($0.id) }
+        }
+        guard let successor = candidates.max(by: { $0.match < $1.match }),
             pace.mayPropose(.handOverLeadership, interval: .milliseconds(configuration.limits.transferMilliseconds))
         else { return }
+        if keyHolders.contains(successor.id) {
+            logger.warning(
+                "handing leadership to a member that has a key that this node lacks",
+                metadata: ["member": "\(name(of: successor.id))"])
+        }
         Task { [server] in _ = await server.transferLeadership(to: successor.id) }
     }
 

@@ -30,6 +30,7 @@ public final class Cluster: Sendable {
     let returning: ReturningMembers
     let addresses: AddressBook
     let reconciliation = Reconciliation()
+    let keyrings = Mutex(KeyringCoverage())
     let hooks: Hooks
     let logger: Logger
     private let observers: Observers

@@ -42,8 +42,10 @@ public struct CheckpointRestorer: Sendable {
 
     private func restoreSome() async throws {
         let tasks = Array(cluster.state.restoringTasks.prefix(Self.tasksAtOnce))
-        try await withThrowingDiscardingTaskGroup { group in
+        try await withThrowingTaskGroup { group in
             for task in tasks { group.addTask { try await restore(task) } }
+            // Unlike a discarding group, this lets the other tasks finish if one fails.
+            try await group.waitForAll()
         }
     }
 
@@ -60,6 +62,8 @@ public struct CheckpointRestorer: Sendable {
             switch error {
             case .store(let cause): throw cause
             case .missing: return try await fail(command, of: task, because: "PostgreSQL no longer has them")
+            // The leader that has the key restores them.
+            case .sealed(let cause) where cause.isTemporary: throw cause
             case .sealed(let cause): return try await fail(command, of: task, because: cause.description)
             }
         }

@@ -1,4 +1,3 @@
-import AgentRuntime
 import ClusterState
 import Raft
 import RaftServer
@@ -7,16 +6,7 @@ import Synchronization
 
 /// Queries every member for the IDs of its keys, over the peer links, and responds to such queries.
 final class KeyringPoll: Sendable {
-    private struct Message: Codable {
-        var poll: UInt32
-        /// Nil in a query.
-        var report: NodeKeyring.Report?
-    }
-
-    private static let timeout = Duration.seconds(2)
     private static let checkInterval = Duration.milliseconds(10)
-    /// Ephemeral messages can be lost, so the query is repeated.
-    private static let repeatInterval = Duration.milliseconds(250)
     private static let waitingQueries = 64
 
     private let cluster: any ClusterService
@@ -35,15 +25,22 @@ final class KeyringPoll: Sendable {
     func run() async {
         let (queries, continuation) = AsyncStream.makeStream(
             of: UInt32.self, bufferingPolicy: .bufferingNewest(Self.waitingQueries))
-        cluster.subscribe(.keyring) { [weak self] node, bytes in
-            guard let message = try? AgentJSON.decode(Message.self, from: bytes) else { return }
+        KeyringMessage.subscribe(on: cluster) { [weak self] node, message in
             if let report = message.report {
                 self?.responses.withLock { $0[message.poll]?[node] = report }
             } else {
                 continuation.yield(message.poll)
             }
         }
-        for await poll in queries { send(Message(poll: poll, report: await localReport())) }
+        for await poll in queries { await announce(poll: poll) }
+    }
+
+    /// Sends this node's report to all members.
+    @discardableResult
+    func announce(poll: UInt32 = KeyringMessage.noPoll) async -> NodeKeyring.Report {
+        let report = await localReport()
+        KeyringMessage(poll: poll, report: report).broadcast(on: cluster)
+        return report
     }
 
     /// One element for each member, in the order of their IDs.
@@ -54,14 +51,14 @@ final class KeyringPoll: Sendable {
         } catch {
             throw .read(error)
         }
-        let poll = UInt32.random(in: .min ... .max)
+        let poll = UInt32.random(in: KeyringMessage.noPoll + 1 ... .max)
         responses.withLock { $0[poll] = [:] }
-        let deadline = ContinuousClock.now + Self.timeout
+        let deadline = ContinuousClock.now + KeyringMessage.timeout
         var nextQuery = ContinuousClock.now
         while .now < deadline, responses.withLock({ all in members.contains { all[poll]?[$0] == nil } }) {
             if nextQuery <= .now {
-                send(Message(poll: poll))
-                nextQuery = .now + Self.repeatInterval
+                KeyringMessage(poll: poll).broadcast(on: cluster)
+                nextQuery = .now + KeyringMessage.repeatInterval
             }
             guard (try? await Task.sleep(for: Self.checkInterval)) != nil else { break }
         }
@@ -79,9 +76,5 @@ final class KeyringPoll: Sendable {
         // After the file was read, so that it covers what was sealed with the previous file.
         report.unsettledKeyIDs = vault.activity.unsettledKeys()
         return report
-    }
-
-    private func send(_ message: Message) {
-        if let bytes = try? AgentJSON.encode(message) { cluster.broadcast(.keyring, bytes) }
     }
 }

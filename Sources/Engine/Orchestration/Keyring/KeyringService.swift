@@ -5,8 +5,8 @@ public import Telemetry
 
 /// Lists what the keys of the keyring seal, and seals it again with the first key. Any node can do both.
 public struct KeyringService: Sendable {
-    private let stores: SealedStores
-    private let poll: KeyringPoll
+    let stores: SealedStores
+    let poll: KeyringPoll
     private let passDuration: Duration
     private let resealed: CounterFamily
     private let failures: CounterFamily

@@ -1,3 +1,5 @@
+import Secrets
+
 /// What one member has reported about its keyring file.
 public struct NodeKeyring: Sendable {
     /// Travels between nodes as JSON, so a release may only add optional members.
@@ -17,6 +19,8 @@ public struct NodeKeyring: Sendable {
 
     /// Nil if the node did not respond, or cannot use its file.
     public var keyIDs: [String]? { report?.problem == nil ? report?.keyIDs : nil }
+
+    var usableKeys: MemberKeys { MemberKeys(name: name, keyIDs: keyIDs ?? []) }
 }
 
 extension [NodeKeyring] {
@@ -29,9 +33,7 @@ extension [NodeKeyring] {
             return report.problem.map { "\(node.name): \($0)" }
         }
         if Set(compactMap(\.keyIDs)).count > 1 {
-            let files = compactMap { node in
-                node.keyIDs.map { "\(node.name) has \($0.isEmpty ? "none" : $0.joined(separator: ", "))" }
-            }
+            let files = filter { $0.keyIDs != nil }.map(\.usableKeys.description)
             reasons.append("the keyring files differ (\(files.joined(separator: "; "))); give every node the same file")
         }
         if Set(compactMap(\.report?.hasDatabase)).count > 1 {

@@ -54,6 +54,16 @@ struct SealedStores: Sendable {
         }
     }
 
+    /// The keys that seal resume data.
+    func resumeKeyIDs() async throws(KeyringError) -> [String] {
+        guard let database else { return [] }
+        do throws(StorageError) {
+            return try await database.store.resumeKeyIDs(in: database.identity)
+        } catch {
+            throw KeyringError(error)
+        }
+    }
+
     /// One page of the tasks with resume data, and the first ID of the next page.
     func resumableTasks(from firstID: String) async throws(KeyringError) -> (tasks: [ResumableTask], nextID: String?) {
         guard let database else { return ([], nil) }

@@ -209,7 +209,8 @@ package struct ConversationReader: RequestHandler {
             } catch let error as StorageError {
                 throw Problem(error)
             } catch let error as SecretError {
-                throw Problem(.storeUnavailable, "the conversation cannot be decrypted: \(error)")
+                throw Problem(
+                    error.isLocal ? .notReady : .storeUnavailable, "the conversation cannot be decrypted: \(error)")
             }
         }
     }

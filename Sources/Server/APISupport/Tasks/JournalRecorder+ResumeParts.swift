@@ -19,7 +19,9 @@ extension JournalRecorder {
                 switch error {
                 case .store(let cause): throw Problem(cause)
                 case .missing: return nil
-                case .sealed(let cause): throw Problem(.wrongState, "the task's checkpoints cannot be opened: \(cause)")
+                case .sealed(let cause):
+                    throw Problem(
+                        cause.isLocal ? .notReady : .wrongState, "the task's checkpoints cannot be opened: \(cause)")
                 }
             }
             let parts = stored.compactMap(ResumePart.init(stored:))

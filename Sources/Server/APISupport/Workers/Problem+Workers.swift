@@ -51,7 +51,7 @@ extension Problem {
         case .lost:
             self.init(
                 .valueLost, "the file store no longer has the value; it was deleted, or lost with PostgreSQL's data")
-        case .sealing(let error): self.init(.storeUnavailable, error.description)
+        case .sealing(let error): self.init(error.isLocal ? .notReady : .storeUnavailable, error.description)
         case .store(.noSharedStore):
             self.init(.tooLarge, "in a cluster of several nodes, large values need PostgreSQL: set postgres.url")
         case .store(.overQuota(let limit)):

@@ -150,7 +150,7 @@ package struct SecretRoutes: RouteGroup, RequestHandler {
         do throws(SecretError) {
             try await vault.seal(value, in: &command.record, tenant: call.tenant, name: name)
         } catch {
-            throw Problem(.wrongState, error.description)
+            throw Problem(error.isLocal ? .notReady : .wrongState, error.description)
         }
         try await propose(command, call)
         let stored = cluster.state.secret(tenant: call.tenant, name: name) ?? command.record

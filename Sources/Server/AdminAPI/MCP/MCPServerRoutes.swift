@@ -176,7 +176,7 @@ package struct MCPServerRoutes: RouteGroup, RequestHandler {
         do throws(SecretError) {
             change = try await servers.change(stored, to: credentials, at: url, in: state)
         } catch {
-            throw Problem(.wrongState, error.description)
+            throw Problem(error.isLocal ? .notReady : .wrongState, error.description)
         }
         return try await commit(change, call)
     }
@@ -221,7 +221,7 @@ package struct MCPServerRoutes: RouteGroup, RequestHandler {
         do throws(SecretError) {
             return try await servers.credentials(of: server, in: state)
         } catch {
-            throw Problem(.wrongState, error.description)
+            throw Problem(error.isLocal ? .notReady : .wrongState, error.description)
         }
     }
 

@@ -39,6 +39,7 @@ final class NodeParts: Sendable {
     let files: FileStore
     /// Nil without `files.s3.endpoint`.
     let objects: ObjectStore?
+    let memberKeyrings: MemberKeyrings
     let vault: SecretVault
     let automation: Automation
     let mcp: MCPServers
@@ -60,7 +61,8 @@ final class NodeParts: Sendable {
         traces = NodeTraces(configuration, client: egress, registry: registry, logger: logger)
         providers = try Self.providers(
             configuration, cluster: cluster, client: egress, registry: registry, logger: logger)
-        vault = SecretVault(keyringFile: configuration.keyringFile)
+        memberKeyrings = MemberKeyrings(cluster: cluster)
+        vault = SecretVault(keyringFile: configuration.keyringFile, otherMembers: memberKeyrings.others)
         var policy = configuration[JournalSettings.self].policy
         policy.redact = configuration.privacy.redactor(for: .storedOutput).redactDocument
         policy.vault = vault
