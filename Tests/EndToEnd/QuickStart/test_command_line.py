@@ -229,6 +229,31 @@ def test_a_task_is_named_by_a_prefix_or_as_last(amas):
     assert json.loads(amas("task", "cancel", "last", "--json"))["status"] == "cancelled"
 
 
+def test_tasks_are_cancelled_by_type_status_and_age(amas):
+    def submit(task_type):
+        return amas("task", "submit", "--type", task_type, "--hold", "--quiet").strip()
+
+    def selected(*options):
+        return amas("task", "cancel", "--dry-run", *options).split()
+
+    def status(task_id):
+        return json.loads(amas("task", "get", task_id, "--json"))["status"]
+
+    for name in "flood", "wanted":
+        amas("agents", "create", "--name", name, "--queue", name)
+    old, wanted, middle, new = (submit(name) for name in ("flood", "wanted", "flood", "flood"))
+    since = json.loads(amas("task", "get", middle, "--json"))["created_at"]
+    assert selected("--type", "flood") == selected("--type", "flood", "--status", "pending") == [new, middle, old]
+    assert selected("--type", "flood", "--status", "waiting_approval") == []
+    assert selected("--since", since) == [new, middle]
+
+    lines = amas("task", "cancel", "--type", "flood", "--since", since, "--json").splitlines()
+    assert [json.loads(line) for line in lines] == [{"task_id": each, "cancelled": True} for each in (new, middle)]
+    assert selected("--type", "flood") == [old]
+    assert "cancelled 1 of 2 tasks" in amas("task", "cancel", "task_" + "0" * 26, old, code=1)
+    assert (status(old), status(wanted)) == ("cancelled", "pending")
+
+
 @pytest.mark.parametrize("mistake", ["secuirty_scan", "security-scan", "code_analysi"])
 def test_a_mistyped_task_type_gets_a_suggestion(amas, mistake):
     expected = "code_analysis" if mistake.startswith("code") else "security_scan"

@@ -12,7 +12,12 @@ extension TaskCommand {
                 Name the tasks by ID, or select them with --dead-letters, --error, --group or --since. A task that \
                 cannot be resumed is reported, the others are still resumed, and the exit code is 1. With -o json, the \
                 outcome of each task is one line.
+
+                Selected turns of one conversation are resumed in order, each when the one before has finished. The \
+                command gives up on them if it could resume none within --timeout, and can then be repeated.
                 """)
+        private static let busyDelay = Duration.milliseconds(500)
+
         @OptionGroup var options: ClientOptions
         @Argument(help: ArgumentHelp("Task IDs.", valueName: "id")) var ids: [String] = []
         @Option(
@@ -54,23 +59,42 @@ extension TaskCommand {
                 if selected.isEmpty { Terminal.error("no failed task matches") }
                 return
             }
-            var resumed = 0
-            for id in selected {
-                do throws(CommandFailure) {
-                    try await resume(id, client)
-                    resumed += 1
-                    report(id, problem: nil)
-                } catch {
-                    if ids.count == 1 { throw error }
-                    report(id, problem: error.message)
-                    // Each further task would wait for the same unavailable cluster.
-                    if error.code == .noQuorum || error.code == .timeout { break }
+            var outcomes = TaskOutcomes(verb: "resume", participle: "resumed", output: options.output)
+            try await resumeAll(selected, client, recordingIn: &outcomes)
+            if outcomes.succeeded > 0 { await warnOfMissingWorkers(client) }
+            try outcomes.finish(selected: selected.count)
+        }
+
+        /// Repeats the turns that wait for an earlier turn, for as long as some task can be resumed.
+        private func resumeAll(
+            _ selected: [String], _ client: ClusterClient, recordingIn outcomes: inout TaskOutcomes
+        ) async throws {
+            var remaining = selected
+            var deadline = ContinuousClock.now + client.timeout
+            while true {
+                var busy: [(id: String, failure: CommandFailure)] = []
+                for id in remaining {
+                    do throws(CommandFailure) {
+                        try await resume(id, client)
+                        outcomes.succeed(id)
+                        deadline = ContinuousClock.now + client.timeout
+                    } catch {
+                        if ids.count == 1 { throw error }
+                        if error.problem == "task_busy" {
+                            busy.append((id, error))
+                            continue
+                        }
+                        outcomes.fail(id, with: error)
+                        if error.isOutage { return }
+                    }
                 }
+                guard !busy.isEmpty, ContinuousClock.now < deadline else {
+                    for (id, failure) in busy { outcomes.fail(id, with: failure) }
+                    return
+                }
+                remaining = busy.map(\.id)
+                try await Task.sleep(for: Self.busyDelay)
             }
-            if resumed > 0 { await warnOfMissingWorkers(client) }
-            let summary = "resumed \(resumed) of \(selected.count) tasks"
-            guard resumed == selected.count else { throw CommandFailure(code: .failed, message: summary) }
-            if selected.count != 1 { Terminal.error(summary) }
         }
 
         /// Silent for a caller who may not list the workers.
@@ -110,21 +134,10 @@ extension TaskCommand {
             if let from { body["from"] = .string(from) }
             if let step { body["step"] = .string(step) }
             if let workerVersion { body["version"] = .string(workerVersion) }
-            _ = try await client.request(
-                .post, "/api/v1/tasks/\(id.percentEncoded)/resume", body: JSONValue(members: body),
-                headers: [HTTPHeader("idempotency-key", UUID().uuidString)])
-        }
-
-        private func report(_ id: String, problem: String?) {
-            if options.output == .json {
-                var outcome: [String: JSONValue] = ["task_id": .string(id), "resumed": .bool(problem == nil)]
-                if let problem { outcome["error"] = .string(problem) }
-                TaskPrinting.printJSON(JSONValue(members: outcome))
-            } else if let problem {
-                Terminal.error("cannot resume \(id): \(problem)")
-            } else {
-                Terminal.output("resumed \(id)")
-            }
+            var headers = [HTTPHeader("idempotency-key", UUID().uuidString)]
+            if ids.isEmpty { headers.append(HTTPHeader("prefer", "in-order")) }
+            _ = try await client.postWithinRateLimit(
+                "/api/v1/tasks/\(id.percentEncoded)/resume", body: JSONValue(members: body), headers: headers)
         }
     }
 }

@@ -129,16 +129,4 @@ struct TaskCommand: ParsableCommand {
                 "\(word == "approve" ? "Approved" : "Rejected"). Follow the task with: amas task watch \(id)")
         }
     }
-
-    struct Cancel: AsyncParsableCommand, TaskIDArgument {
-        static let configuration = CommandConfiguration(abstract: "Cancel a task.")
-        @OptionGroup var options: ClientOptions
-        @Argument(help: "Task ID.") var id: String
-
-        func run() async throws {
-            let answer = try await options.client().request(
-                .post, "/api/v1/tasks/\(id.percentEncoded)/cancel", body: .object([:]))
-            TaskPrinting.print(answer.body, options.output)
-        }
-    }
 }

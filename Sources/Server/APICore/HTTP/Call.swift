@@ -73,6 +73,8 @@ package struct Call: Sendable {
     /// Whether the request has `Prefer: return=minimal`.
     package var prefersMinimal: Bool { preference("return") == "minimal" }
 
+    package var prefersInOrder: Bool { preference("in-order") != nil }
+
     /// The unquoted value of the first preference with this name; empty if it has no value.
     private func preference(_ name: String) -> String? {
         var rest: Substring = (header(.prefer) ?? "")[...]

@@ -42,7 +42,8 @@ extension OpenAPI {
                 """
                 `wait=SECONDS`: how long the server may delay the response, at most \(limits.waitSeconds). \
                 `return=minimal`, when creating or getting a task: omits `output` and the entry of `agent_results` \
-                that equals `result`.
+                that equals `result`. `in-order`, when resuming a turn: returns `task_busy` until the earlier turns \
+                of its conversation have run.
                 """,
                 Schemas.string),
             .init(

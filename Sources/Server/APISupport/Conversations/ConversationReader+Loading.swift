@@ -27,6 +27,30 @@ extension ConversationReader {
         try await request(command, tenant: task.tenant)
     }
 
+    /// Refuses the resume of a loaded turn while an earlier turn runs, or has failed before it could start. The resume
+    /// would make the failed turn unresumable.
+    package func requireEarlierTurnsRan(before task: TaskKey) async throws(Problem) {
+        let state = cluster.state
+        guard let (record, turn) = state.turn(of: task), turn.number > record.lastStartedTurn, !state.isLost(record)
+        else { return }
+        if let running = state.turn(record.runningTurn, of: record) {
+            throw Problem(.taskBusy, "the earlier turn \(running.taskID) of its conversation has not finished")
+        }
+        let found = FoundConversation(record, in: state)
+        let first = UInt64(record.lastStartedTurn) + 1
+        var end = UInt64(turn.number)
+        // The nearest earlier turn decides, unless it was cancelled.
+        while let earlier = try await turns(of: found, from: first, before: end, limit: 1).first {
+            guard earlier.status != .failed else {
+                throw Problem(
+                    .taskBusy,
+                    "the earlier turn \(earlier.taskID) of its conversation has not run; resume that first, or skip it "
+                        + "by resuming this task by its ID")
+            }
+            end = UInt64(earlier.number)
+        }
+    }
+
     /// The command that accepts what is left of a conversation.
     package func acceptance(of name: ConversationName, tenant: String) async throws(Problem) -> ConversationLossAccepted
     {

@@ -46,7 +46,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
                 operation: "resume_task",
                 summary:
                     "Continue a failed task or a dead letter from its checkpoints, with the same idempotency keys.",
-                headers: ["Idempotency-Key"], body: .json(schema: "Resumption", isOptional: true),
+                headers: ["Idempotency-Key", "Prefer"], body: .json(schema: "Resumption", isOptional: true),
                 responses: [
                     .init(202, "The task will run.", schema: "Task"),
                     .init(409, "The task has not failed, or its checkpoints are no longer kept.", schema: "Problem"),
@@ -84,7 +84,9 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
             if live == nil || live?.hasRestore == true && task.status.isTerminal {
                 try await checkStoredParts(of: task, command.resumption, in: state)
             }
-            try await ConversationReader(context, journal: journal).loadTurn(of: key, in: state)
+            let conversations = ConversationReader(context, journal: journal)
+            try await conversations.loadTurn(of: key, in: state)
+            if call.prefersInOrder { try await conversations.requireEarlierTurnsRan(before: key) }
         } catch {
             return try await commands.triggered(commands.firstOutcome(under: idempotency(call), call, despite: error))
         }
