@@ -67,6 +67,17 @@ export function sentence(text: string): string {
   return capitalised(text) + (/[.!?]$/.test(text) ? "" : ".");
 }
 
+const componentNames: Record<string, string> = {
+  cluster: "Raft cluster",
+  log: "Write-ahead log",
+  postgresql: "PostgreSQL",
+};
+
+/** The title of a component of the health report. */
+export function componentName(name: string): string {
+  return componentNames[name] ?? capitalised(words(name));
+}
+
 export function sum<Item>(items: Item[], value: (item: Item) => Maybe): number {
   return items.reduce((total, item) => total + (value(item) ?? 0), 0);
 }

@@ -101,7 +101,7 @@ def test_without_postgresql_and_then_without_a_quorum(page, cluster):
     os.kill(int(postmaster.read_text().split()[0]), signal.SIGQUIT)
     cluster.submit("During the outage")
     expect(page.get_by_text("Analytics require PostgreSQL, which is unavailable.")).to_be_visible()
-    expect(page.get_by_text("Tasks still run.")).to_be_visible()
+    expect(page.get_by_text("Turns of idle conversations wait.")).to_be_visible()
     page.get_by_role("link", name="Tasks", exact=True).click()
     expect(page.get_by_text("Only active and recent tasks are listed")).to_be_visible()
     expect(page.get_by_role("link", name="During the outage")).to_be_visible()

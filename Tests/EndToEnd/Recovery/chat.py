@@ -55,6 +55,11 @@ class Chat(Agent):
         return eventually(lambda: self.when_available("GET", path).json["error_details"], "the failure")["reason"]
 
 
+def conversation_health(cluster, node="node1"):
+    components = cluster.send("GET", "/api/v1/health", url=cluster.node_url(node)).json["components"]
+    return next(component for component in components if component["name"] == "conversations")
+
+
 def await_saved(cluster):
     eventually(lambda: metric(cluster, "conversations_unsaved") == 0, "PostgreSQL to have all conversations")
 

@@ -4,8 +4,8 @@ import json
 import os
 
 import pytest
-from chat import Chat, await_eviction, await_saved
-from harness import eventually, execute, unique
+from chat import Chat, await_eviction, await_saved, conversation_health
+from harness import NODES, eventually, execute, unique
 from harness.replica import lost_in_failover, stopped_postgres
 from recovery import Agent, await_row, metric
 
@@ -14,6 +14,10 @@ pytestmark = pytest.mark.usefixtures("immediate_eviction")
 
 def command(cluster, *words):
     return execute(cluster.amas, *words, env={"AMAS_URL": cluster.node_url("node1"), "AMAS_TOKEN": cluster.key})
+
+
+def turn_wait(cluster, resource):
+    return metric(cluster, "conversation_turn_wait_seconds", resource)
 
 
 def rows_of(chat):
@@ -91,9 +95,14 @@ def test_during_an_outage_active_ones_go_on_and_idle_ones_wait(cluster):
         assert active.history() == [0, 1]
         assert active.send("POST", f"{scored}/feedback", {"name": "tone", "score": 1}).status == 503
         assert not idle.claim()
+        eventually(lambda: turn_wait(cluster, "database") > 0, "the wait to be reported")
+        eventually(lambda: conversation_health(cluster)["loading"] == 1, "the load to be reported")
         assert idle.send("DELETE", idle.path).status == 503
+    eventually(lambda: turn_wait(cluster, "database") == 0 < turn_wait(cluster, "worker"), "the wait for a worker")
     for done, task_id in enumerate(waiting):
         job = idle.next_job()
+        # The second turn only waits for the first.
+        eventually(lambda: turn_wait(cluster, "worker") == 0, "the end of the wait")
         assert (job["task_id"], idle.work("conversation", job)["state"]) == (task_id, done)
         idle.commit(job, done + 1)
     await_eviction(cluster)
@@ -148,12 +157,16 @@ def test_a_failover_stops_only_what_cannot_be_written_again(cluster):
     eventually(lambda: active.get()["state_lost"], "the check of the rows")
     assert active.when_available("GET", f"/tasks/{job['task_id']}").json["status"] == "failed"
 
+    eventually(lambda: conversation_health(cluster)["lost"] == 3, "the losses to be counted")
+    assert "accept-loss --all" in conversation_health(cluster)["detail"]
+
     command(cluster, "conversations", "accept-loss", changed.name, changed.key)
     changed.turn("next")
     assert created.get()["state_lost"]
     command(cluster, "conversations", "accept-loss", "--all")
     for chat in created, active:
         chat.turn("next")
+    eventually(lambda: conversation_health(cluster)["status"] == "ok", "healthy conversations")
     assert same.history() == changed.history() == ["old", "next"]
     assert (created.history(), active.history()) == (["next"], ["old", "new", "next"])
     assert [turn["number"] for turn in active.get("/turns")["turns"]] == [4, 3, 1]
@@ -190,6 +203,22 @@ def test_a_missing_item_is_an_error_until_its_loss_is_accepted(cluster):
     chat.when_available("POST", f"{chat.path}/accept-loss").require_success("accept")
     assert chat.history() == ["a", "c"]
     chat.api("DELETE", chat.path)
+
+
+def test_the_doctor_finds_an_unreadable_conversation_whichever_node_leads(cluster):
+    chat = Chat(cluster)
+    chat.turn("old")
+    await_eviction(cluster)
+    flip_last_bit = f"""
+        UPDATE conversation_rows SET data = set_byte(data, length(data) - 1, get_byte(data, length(data) - 1) # 1)
+        WHERE {rows_of(chat)}"""
+    cluster.psql("-c", flip_last_bit)
+    chat.post("new")
+    eventually(lambda: metric(cluster, "conversations_unreadable") == 1, "the failed load")
+    environment = {"AMAS_NODES": ",".join(map(cluster.node_url, NODES)), "AMAS_TOKEN": cluster.key}
+    assert "1 conversation with unreadable rows" in execute(cluster.amas, "doctor", env=environment, exit_codes=[3])
+    chat.api("DELETE", chat.path)
+    eventually(lambda: metric(cluster, "conversations_unreadable") == 0, "the end of the fault")
 
 
 def test_rows_are_sealed_and_follow_a_rotation_of_the_key(cluster):

@@ -3,9 +3,10 @@
 import copy
 import secrets
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from chat import Chat
+from chat import Chat, conversation_health
 from harness import NODES, eventually, execute
 from recovery import Agent, await_row, await_stored, large_value
 
@@ -30,6 +31,20 @@ def recover(cluster, backup):
     else:
         execute(cluster.amas, "recover-quorum", "--confirm", *config, env=cluster.environment)
     cluster.script("start", "node1")
+
+
+def resume_lost_turns(chat, task_ids, environment):
+    """The runbook's command must run the turns of one conversation in order."""
+    command = [chat.cluster.amas, "task", "resume", "--error", "accept-loss", "--since", "1h", "--type", chat.name]
+    assert execute(*command, "--dry-run", env=environment).split() == task_ids
+    out_of_order = chat.send("POST", f"/tasks/{task_ids[-1]}/resume", {}, {"Prefer": "in-order"})
+    assert out_of_order.json["type"] == "/problems/task_busy"
+    with ThreadPoolExecutor() as pool:
+        resuming = pool.submit(execute, *command, env=environment)
+        for task_id in task_ids:
+            job = chat.next_job()
+            assert chat.commit(job, chat.work("conversation", job)["message"]) == task_id
+        assert resuming.result().splitlines() == [f"resumed {task_id}" for task_id in task_ids]
 
 
 @pytest.mark.parametrize("source", ["backup", "voter"])
@@ -104,11 +119,19 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
         chat.node = "node1"
     assert all(chat.when_available("GET", chat.path).json["state_lost"] for chat in chats)
     environment = {"AMAS_URL": cluster.node_url("node1"), "AMAS_TOKEN": cluster.key}
+    eventually(lambda: "after a restore" in (conversation_health(cluster)["detail"] or ""), "the reported loss")
+    assert "accept-loss --all" in execute(cluster.amas, "doctor", env=environment, exit_codes=[3])
+    assert agent.send("GET", "/ready").status == 200
+    lost_turns = [same.post(message) for message in "abc"]
+    eventually(lambda: same.api("GET", f"/tasks/{lost_turns[-1]}")["status"] == "failed", "the failed turns")
     execute(cluster.amas, "conversations", "accept-loss", "--all", env=environment)
+    resume_lost_turns(same, lost_turns, environment)
+    eventually(lambda: conversation_health(cluster)["status"] == "ok", "healthy conversations")
     assert not erased.exists()
     for chat in chats:
         chat.turn("next")
-    assert [chat.history() for chat in chats] == [["old", "next"], ["old", "new", "next"], ["next"], ["new", "next"]]
+    histories = [["old", "a", "b", "c", "next"], ["old", "new", "next"], ["next"], ["new", "next"]]
+    assert [chat.history() for chat in chats] == histories
 
     statuses = [agent.api("GET", f"/tasks/{job['task_id']}")["status"] for job in (completed, cancelled, failed)]
     assert statuses == ["completed", "cancelled", "failed"]

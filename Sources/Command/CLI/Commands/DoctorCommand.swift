@@ -12,6 +12,7 @@ struct DoctorCommand: AsyncParsableCommand {
             With --config, checks the node's configuration, files, host, database and object store: run it on that \
             host as the node's user. \
             With a cluster (--url, AMAS_URL or a login), also queries the cluster, which requires the admin role. \
+            It reports the unhealthy components of each node in --url, or in AMAS_URL and AMAS_NODES. \
             Changes nothing. Exit code 3 if there are findings.
             """)
     @OptionGroup var node: ConfigurationOptions

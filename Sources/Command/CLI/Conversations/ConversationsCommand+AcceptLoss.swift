@@ -25,6 +25,7 @@ extension ConversationsCommand {
             if let agent, let key { path = owner.path(agent: agent, key: key, suffix: "/accept-loss") }
             _ = try await options.client().request(.post, path)
             Terminal.error("accepted the state of \(key ?? "all conversations")")
+            if all { Terminal.error("Resume the turns that have failed with: amas task resume --error accept-loss") }
         }
     }
 }

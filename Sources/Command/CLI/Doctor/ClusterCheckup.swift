@@ -10,7 +10,7 @@ struct ClusterCheckup: Sendable {
     private static let reportedJumpSeconds: UInt64 = 60
 
     let client: ClusterClient
-    /// One client for each address, to ask every node for the time.
+    /// One client for each address, because every node has its own health and clock.
     let nodes: [ClusterClient]
     /// `amas dev` is one node by design.
     var isDevNode = false
@@ -19,12 +19,25 @@ struct ClusterCheckup: Sendable {
     func findings() async throws(CommandFailure) -> [Finding] {
         var findings = Self.findings(ofCluster: try await client.request(.get, "/api/v1/cluster").body, isDevNode: isDevNode)
         findings += Self.findings(ofHealth: try await client.request(.get, "/api/v1/health").body)
-        findings += Self.findings(ofUsers: try await client.list(UsersCommand.path, "users"))
         for node in nodes {
-            // A balancer answers for a node that is asked by itself, too.
-            if let finding = await Self.clock(of: node), !findings.contains(where: { $0.subject == finding.subject }) {
-                findings.append(finding)
+            let requested = Date()
+            guard let health = try? await node.request(.get, "/api/v1/health").body else { continue }
+            // Most faults are reported by several nodes, and a load balancer responds for one of them again.
+            findings += Self.findings(ofHealth: health).filter { finding in
+                !findings.contains { $0.subject == finding.subject && $0.problem == finding.problem }
             }
+            if let clock = Self.clock(in: health, requested: requested),
+                !findings.contains(where: { $0.subject == clock.subject })
+            {
+                findings.append(clock)
+            }
+        }
+        do throws(CommandFailure) {
+            findings += Self.findings(ofUsers: try await client.list(UsersCommand.path, "users"))
+        } catch {
+            // The faults that were found may be the cause, so they must still be printed.
+            guard !findings.isEmpty, error.code != .access else { throw error }
+            Terminal.error("the users were not checked: \(error.message)")
         }
         return findings
     }
@@ -100,13 +113,10 @@ struct ClusterCheckup: Sendable {
     }
 
     /// Half of the way there and back is taken for the way back.
-    private static func clock(of node: ClusterClient) async -> Finding? {
-        let asked = Date()
-        guard let health = try? await node.request(.get, "/api/v1/health").body,
-            let time = health["time"]?.stringValue.flatMap(Self.date)
-        else { return nil }
-        let way = Date().timeIntervalSince(asked) / 2
-        let offset = time.timeIntervalSince(asked.addingTimeInterval(way))
+    private static func clock(in health: JSONValue, requested: Date) -> Finding? {
+        guard let time = health["time"]?.stringValue.flatMap(Self.date) else { return nil }
+        let way = Date().timeIntervalSince(requested) / 2
+        let offset = time.timeIntervalSince(requested.addingTimeInterval(way))
         guard abs(offset) > clockTolerance + way else { return nil }
         return Finding(
             subject: "clock of \(TaskPrinting.plain(health["node"]))",

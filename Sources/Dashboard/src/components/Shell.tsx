@@ -5,7 +5,7 @@ import { send } from "../api/http";
 import type { Schemas } from "../api/schema";
 import { loadAccount, logIn, logOut, type Permission, useAccount } from "../api/session";
 import { type Resource, useResource } from "../api/useResource";
-import { sentence } from "../format";
+import { componentName, sentence } from "../format";
 import { Link, restoreScroll, useLocation } from "../router";
 import { useStore } from "../store";
 import { theme, toggleTheme } from "../theme";
@@ -170,23 +170,38 @@ function AccountMenu(): ReactElement {
 }
 
 function Outages({ health }: { health: Resource<Schemas["Health"]> }): ReactElement {
-  const store = health.data?.components.find((component) => component.name === "postgresql");
+  const { may } = useAccount();
+  const unhealthy = health.data?.components.filter(({ status }) => status !== "ok") ?? [];
+  const store = unhealthy.find(({ name }) => name === "postgresql");
+  const isDown = health.data?.status === "down";
+  // Only an operator can act on the other components. All users find them on the overview.
+  const others = unhealthy.filter(({ name }) => name !== "postgresql" && !(name === "cluster" && isDown));
   if (health.error)
     return <Notice tone="bad">No node is reachable. The page shows the last data and keeps retrying.</Notice>;
   return (
     <>
-      {health.data?.status === "down" && (
+      {isDown && (
         <Notice tone="bad">
           <strong>The cluster has no quorum.</strong> Changes and live updates are unavailable until a majority of the
-          voters elects a leader. The page shows the last state of {health.data.node ?? "this node"}.
+          voters elects a leader. The page shows the last state of {health.data?.node ?? "this node"}.
         </Notice>
       )}
-      {store && store.status !== "ok" && (
+      {store && (
         <Notice>
-          <strong>PostgreSQL is {store.status === "down" ? "unavailable" : "degraded"}.</strong> Tasks still run.
-          Statistics, notifications and older tasks may be missing. {store.detail && sentence(store.detail)}
+          <strong>PostgreSQL is {store.status === "down" ? "unavailable" : "degraded"}.</strong>{" "}
+          {store.detail && sentence(store.detail)} Turns of idle conversations wait. Statistics, notifications and older
+          tasks may be missing.
         </Notice>
       )}
+      {may("cluster:read") &&
+        others.map(({ name, status, detail }) => (
+          <Notice key={name}>
+            <strong>
+              {componentName(name)}: {status}.
+            </strong>{" "}
+            {detail && sentence(detail)}
+          </Notice>
+        ))}
     </>
   );
 }

@@ -9,7 +9,7 @@ import { Card, Page, Stat, Stats } from "../components/Layout";
 import { useHealth } from "../components/Shell";
 import { Table } from "../components/Table";
 import { Badge } from "../components/Values";
-import { count, duration, none, percent, plural, sentence, sum, words } from "../format";
+import { componentName, count, duration, none, percent, plural, sentence, sum, words } from "../format";
 
 type Cluster = Schemas["Cluster"];
 type Member = Cluster["members"][number];
@@ -163,14 +163,6 @@ function MemberActions({ member }: { member: Member }): ReactElement {
   );
 }
 
-const componentNames: Record<string, string> = {
-  cluster: "Raft cluster",
-  log: "Write-ahead log",
-  postgresql: "PostgreSQL",
-  executor: "Executor",
-  cache: "Cache",
-};
-
 /** The health report of the node that responded last. */
 export function Components({ cluster }: { cluster?: Cluster }): ReactElement {
   return (
@@ -187,7 +179,7 @@ export function Components({ cluster }: { cluster?: Cluster }): ReactElement {
             {[...components, ...(hasStore ? [] : [missingStore])].map(({ name, status, detail }) => (
               <li key={name}>
                 <span>
-                  {componentNames[name] ?? words(name)} {detail && <span className="muted small">{detail}</span>}
+                  {componentName(name)} {detail && <span className="muted small">{detail}</span>}
                 </span>
                 {name === "cluster" && status === "ok" && cluster?.failure_tolerance === 0 ? (
                   <Badge status="degraded" label="tolerates no failure" />

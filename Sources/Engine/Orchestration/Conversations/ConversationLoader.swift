@@ -4,6 +4,7 @@ import RaftServer
 import Secrets
 public import Storage
 import SwiftProtobuf
+import Synchronization
 public import Telemetry
 
 /// On the leader, proposes PostgreSQL's copy of each conversation that waits for it.
@@ -18,10 +19,15 @@ public struct ConversationLoader: Sendable {
         let description = "they are in PostgreSQL, and this node has no postgres.url"
     }
 
+    private final class UnreadableRecords: Sendable {
+        let incarnations = Mutex<Set<UInt64>>([])
+    }
+
     private let cluster: Cluster
     private let store: ConversationStore?
     private let logger: Logger
     private let loads: CounterFamily
+    private let unreadable = UnreadableRecords()
 
     public init(cluster: Cluster, store: ConversationStore?, registry: MetricsRegistry, logger: Logger) {
         self.cluster = cluster
@@ -34,6 +40,13 @@ public struct ConversationLoader: Sendable {
         registry.gauge(
             "amas_conversations_loading", help: "Conversations that wait to be loaded from PostgreSQL.",
             sampledBy: { Double(cluster.state.loadingConversationCount) })
+    }
+
+    /// The waiting conversations that this node has failed to decrypt or decode; 0 unless it is the leader.
+    public var unreadableCount: Int {
+        guard cluster.status?.isLeader == true else { return 0 }
+        let state = cluster.state
+        return unreadable.incarnations.withLock { $0.count { state.awaitsLoad(incarnation: $0) } }
     }
 
     public var duty: LeaderDuty {
@@ -49,6 +62,7 @@ public struct ConversationLoader: Sendable {
     /// - Parameter postponed: until when each incarnation is skipped, so that it does not hold up the others.
     private func pass(_ postponed: inout [UInt64: ContinuousClock.Instant]) async throws -> LeaderDuty.Next {
         let state = cluster.state
+        unreadable.incarnations.withLock { $0 = $0.filter { state.awaitsLoad(incarnation: $0) } }
         guard state.isConversationArchiveReady, state.loadingConversationCount > 0 else { return .idle }
         guard store != nil || !state.conversationArchive.usesDatabase else { throw MissingDatabase() }
         let now = ContinuousClock.now
@@ -78,6 +92,7 @@ public struct ConversationLoader: Sendable {
             }
         } catch let error as SecretError {
             loads.with("unreadable").increment()
+            unreadable.incarnations.withLock { _ = $0.insert(waiting.incarnation) }
             logger.error(
                 "cannot load a conversation; its turns wait until it is readable or deleted",
                 metadata: ["agent": "\(waiting.name.agent)", "name_digest": "\(waiting.digest)", "reason": "\(error)"])

@@ -42,6 +42,9 @@ struct JournalFeature: NodeFeature {
     let routeGroups: [any RouteGroup]
     let duties: [LeaderDuty]
     let services: [BackgroundService]
+    private let monitor: ConversationMonitor
+
+    var health: [ComponentHealth] { [monitor.health.component] }
 
     init(_ settings: JournalSettings, on node: NodeParts, api: BaseAPI) {
         let journal = node.journal
@@ -58,7 +61,11 @@ struct JournalFeature: NodeFeature {
         let folder = HistoryFolder(
             cluster: node.cluster, delay: settings.foldDelay, dataDirectory: node.configuration.dataFolder,
             registry: node.registry)
-        duties = (restorer?.duties ?? []) + folder.duties + Self.conversationDuties(on: node, api: api)
+        let loader = ConversationLoader(
+            cluster: node.cluster, store: journal.conversations, registry: node.registry, logger: node.logger)
+        monitor = ConversationMonitor(cluster: node.cluster, loader: loader)
+        monitor.register(in: node.registry)
+        duties = (restorer?.duties ?? []) + folder.duties + [loader.duty] + Self.conversationDuties(on: node, api: api)
         services = [BackgroundService(from: .beforeListening, journal.run)]
     }
 
@@ -68,7 +75,6 @@ struct JournalFeature: NodeFeature {
         return [
             ConversationArchiver(cluster: node.cluster, store: store, registry: node.registry, logger: node.logger)
                 .duty,
-            ConversationLoader(cluster: node.cluster, store: store, registry: node.registry, logger: node.logger).duty,
             ErasedTaskCopies(tasks: api.tasks, files: node.files).duty,
         ] + (sweeper?.duties ?? [])
     }
