@@ -170,9 +170,10 @@ services:
   node-exporter:
     <<: *confined
     image: docker.io/prom/node-exporter:v1.8.2
-    command: [--path.rootfs=/host]
+    command: [--path.rootfs=/host, --collector.textfile.directory=/metrics]
     pid: host
-    volumes: ["/:/host:ro"]
+    # The scheduled backup reports its last success in ./metrics.
+    volumes: ["/:/host:ro", "./metrics:/metrics:ro"]
   postgres-exporter:
     <<: *confined
     image: docker.io/prometheuscommunity/postgres-exporter:v0.15.0

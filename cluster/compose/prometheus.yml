@@ -1,6 +1,6 @@
 # The rules are those of observability/prometheus.
 global: {scrape_interval: 10s, evaluation_interval: 10s}
-rule_files: [/etc/prometheus/rules/recording.yml, /etc/prometheus/rules/alerts.yml]
+rule_files: [/etc/prometheus/rules/recording.yml, /etc/prometheus/rules/alerts.yml, /etc/prometheus/rules/backup-alerts.yml]
 alerting:
   alertmanagers:
     - static_configs: [{targets: ["alertmanager:9093"]}]
