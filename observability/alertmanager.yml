@@ -19,7 +19,10 @@ receivers:
 # An alert for a cause suppresses the alerts for its symptoms.
 inhibit_rules:
   - source_matchers: ['alertname =~ "AmasDown|AmasNoLeader"']
-    target_matchers: ['alertname =~ "Amas(MemberDown|FailureToleranceZero|ProposalsFailing|OutboxStuck|TaskBacklog|QueueBacklog|.*BudgetBurn.*)"']
+    target_matchers: ['alertname =~ "Amas(MemberDown|FailureToleranceZero|ProposalsFailing|OutboxStuck|TaskBacklog|QueueBacklog|TurnsWaitFor.*|.*BudgetBurn.*)"']
+    equal: [job]
+  - source_matchers: [alertname = AmasRollbackDetected]
+    target_matchers: ['alertname =~ "Amas(PostgresDown|OutboxStuck|TurnsWaitFor.*)"']
     equal: [job]
   - source_matchers: [alertname = AmasErrorBudgetBurnFast]
     target_matchers: ['alertname =~ "AmasErrorBudgetBurn(Medium|Slow|Drip)"']

@@ -8,7 +8,7 @@ observe_address() { printf '127.0.0.1:%s' $((${AMAS_URL##*:} + $1)); }
 start_observers() {
   local folder="$data/observe" shipped="$project/observability" name
   mkdir -p "$folder/targets"
-  cp "$shipped"/prometheus/{recording,alerts}.yml "$folder"
+  cp "$shipped"/prometheus/{recording,alerts,backup-alerts}.yml "$folder"
   sed "s/_interval: 10s/_interval: ${SCRAPE_INTERVAL:-10s}/" "$shipped/prometheus/prometheus.yml" >"$folder/prometheus.yml"
   sed "s/127.0.0.1:5001/$(observe_address 94)/" "$shipped/alertmanager.yml" >"$folder/alertmanager.yml"
   ln -sfn ../api-key "$folder/amas-key"

@@ -29,7 +29,7 @@ def unit_test(alert, case, fires):
 
 
 def check_alerts():
-    rules, cases = alerts(), read("prometheus/alert-cases.yml")
+    rules, cases = alerts() | alerts("backup-alerts.yml"), read("prometheus/alert-cases.yml")
     runbooks = set(re.findall(r"^## (\w+)", (FOLDER / "runbooks.md").read_text(), re.M))
     boards = {"/d/" + board["uid"] for board in dashboards()}
     linked = {name for name, rule in rules.items()
@@ -37,6 +37,8 @@ def check_alerts():
     verify(f"each of {len(rules)} alerts has a runbook, a dashboard and test cases",
            (rules.keys() ^ runbooks) | (rules.keys() ^ cases.keys()) | (rules.keys() ^ linked))
     tests = [unit_test(rules[name], case, fires) for name, case in cases.items() for fires in [False, True]]
+    # A backup that was never reported has no series.
+    tests.append(unit_test(rules["AmasBackupMissing"], {"up": "1+0"}, True))
     with tempfile.NamedTemporaryFile("w") as file:
         yaml.safe_dump({"rule_files": RULES, "evaluation_interval": "1m", "tests": tests}, file)
         # With its small heap, promtool would spend much of its time collecting garbage.

@@ -14,8 +14,8 @@ def read(name):
     return yaml.safe_load((FOLDER / name).read_text())
 
 
-def alerts():
-    return {rule["alert"]: rule for group in read("prometheus/alerts.yml")["groups"] for rule in group["rules"]}
+def alerts(name: str = "alerts.yml") -> dict[str, dict]:
+    return {rule["alert"]: rule for group in read(f"prometheus/{name}")["groups"] for rule in group["rules"]}
 
 
 def dashboards():

@@ -155,6 +155,9 @@ AmasOutboxStuck:
   amas_raft_has_leader{instance="node3"}: "0+0"
 AmasPostgresLostHistory:
   amas_projection_losses_total: ["0+0", "0 0 1+0"]
+AmasRollbackDetected:
+  amas_rollback_detected: ["0+0", "0 0 1+0"]
+  amas_rollback_detected{instance="node2"}: "0+0"
 AmasJournalDropped:
   amas_journal_dropped_total: ["5+0", "0+5"]
   amas_journal_dropped_checkpoints_total: "5+0"
@@ -164,6 +167,29 @@ AmasConversationMemoryHigh:
   amas_conversation_budget_used_ratio: ["0.69+0", "0.7+0"]
 AmasConversationWritesLost:
   amas_conversation_gaps_total: ["1+0", "0+1"]
+AmasConversationsLost:
+  amas_conversations_lost: "0+0"
+  amas_conversation_uncounted_loss{cause="restore"}: ["0+0", "1+0"]
+  amas_conversations_lost{instance="node3"}: "4+0"
+  amas_raft_has_leader{instance="node3"}: "0+0"
+AmasConversationsUnreadable:
+  amas_conversations_unreadable: ["0 1 0+0", "1+0"]
+  amas_conversations_unreadable{instance="node2"}: "0+0"
+AmasTurnsWaitForDatabase:
+  amas_conversation_turn_wait_seconds{resource="database"}: ["0 60+0", "0 61 121 0+0"]
+  amas_conversation_turn_wait_seconds{resource="worker"}: "0+60"
+  amas_conversation_turn_wait_seconds{resource="database", instance="node3"}: "0+0"
+  amas_raft_has_leader{instance="node3"}: "0+0"
+AmasTurnsWaitForWorker:
+  amas_conversation_turn_wait_seconds{resource="worker"}: ["0 60+0", "0 61 121 0+0"]
+  amas_conversation_turn_wait_seconds{resource="database"}: "0+60"
+  amas_conversation_turn_wait_seconds{resource="worker", instance="node2"}: "100+60"
+AmasKeyringKeyMissing:
+  amas_keyring_missing_keys: ["0 1 0+0", "1+0"]
+AmasKeyringSealingBlocked:
+  amas_keyring_sealing_blocked: ["0 1 0+0", "1+0"]
+AmasBackupMissing:
+  amas_backup_last_success_timestamp_seconds: ["-86400+0", "-93600+0"]
 AmasBudgetNearlySpent:
   amas_budget_used_ratio{holder="team/billing",period="daily"}: ["0.79+0", "0.8+0"]
 AmasUsageDropped:

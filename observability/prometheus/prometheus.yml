@@ -3,7 +3,7 @@ global:
   scrape_interval: 10s
   evaluation_interval: 10s
 
-rule_files: [recording.yml, alerts.yml]
+rule_files: [recording.yml, alerts.yml, backup-alerts.yml]
 
 alerting:
   alertmanagers:
@@ -18,6 +18,11 @@ scrape_configs:
       credentials_file: amas-key
     file_sd_configs:
       - files: [targets/amas.yml]
+  # The node exporter of the machine that runs amas-backup.timer.
+  - job_name: backup
+    params: {"collect[]": [textfile]}
+    file_sd_configs:
+      - files: [targets/backup.yml]
   # This target exists only while amas-drill runs with --metrics-port.
   - job_name: drill
     file_sd_configs:

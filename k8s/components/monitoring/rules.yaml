@@ -566,6 +566,14 @@ spec:
         summary: PostgreSQL lost task history that must be restored from a dump.
         runbook: observability/runbooks.md#amaspostgreslosthistory
         dashboard: /d/amas-data
+    - alert: AmasRollbackDetected
+      expr: max by (job) (amas_rollback_detected) == 1
+      labels:
+        severity: page
+      annotations:
+        summary: The data directories are older than PostgreSQL, so the cluster starts no work.
+        runbook: observability/runbooks.md#amasrollbackdetected
+        dashboard: /d/amas-data
     - alert: AmasJournalDropped
       expr: 'sum by (job, instance) (increase(amas_journal_dropped_total[1h])) > 0
 
@@ -611,6 +619,64 @@ spec:
         summary: PostgreSQL has lost writes of conversations; some may fail with state_lost.
         runbook: observability/runbooks.md#amasconversationwriteslost
         dashboard: /d/amas-tasks
+    - alert: AmasConversationsLost
+      expr: 'max by (job) (amas_conversations_lost unless on (job, instance) amas_raft_has_leader == 0) > 0
+
+        or max by (job) (amas_conversation_uncounted_loss unless on (job, instance) amas_raft_has_leader == 0) > 0
+
+        '
+      for: 1m
+      labels:
+        severity: page
+      annotations:
+        summary: Conversations are lost after a restore or a failover. Their turns fail with state_lost until you accept the loss.
+        runbook: observability/runbooks.md#amasconversationslost
+        dashboard: /d/amas-tasks
+    - alert: AmasConversationsUnreadable
+      expr: max by (job) (amas_conversations_unreadable) > 0
+      for: 30s
+      labels:
+        severity: page
+      annotations:
+        summary: '{{ $value }} conversations cannot be decrypted, and their turns wait.'
+        runbook: observability/runbooks.md#amasconversationsunreadable
+        dashboard: /d/amas-tasks
+    - alert: AmasTurnsWaitForDatabase
+      expr: min by (job) (amas_conversation_turn_wait_seconds{resource="database"} unless on (job, instance) amas_raft_has_leader == 0) > 60
+      for: 10s
+      labels:
+        severity: page
+      annotations:
+        summary: A turn has waited {{ $value | humanizeDuration }} for its conversation to be loaded from PostgreSQL.
+        runbook: observability/runbooks.md#amasturnswaitfordatabase
+        dashboard: /d/amas-tasks
+    - alert: AmasTurnsWaitForWorker
+      expr: min by (job) (amas_conversation_turn_wait_seconds{resource="worker"} unless on (job, instance) amas_raft_has_leader == 0) > 60
+      for: 10s
+      labels:
+        severity: page
+      annotations:
+        summary: A turn has waited {{ $value | humanizeDuration }} for a worker.
+        runbook: observability/runbooks.md#amasturnswaitforworker
+        dashboard: /d/amas-tasks
+    - alert: AmasKeyringKeyMissing
+      expr: amas_keyring_missing_keys > 0
+      for: 1m
+      labels:
+        severity: ticket
+      annotations:
+        summary: The keyring of {{ $labels.instance }} lacks a key that seals stored values.
+        runbook: observability/runbooks.md#amaskeyringkeymissing
+        dashboard: /d/amas-data
+    - alert: AmasKeyringSealingBlocked
+      expr: max by (job) (amas_keyring_sealing_blocked) == 1
+      for: 1m
+      labels:
+        severity: page
+      annotations:
+        summary: The running members have no key in common, so nothing that must be encrypted is stored.
+        runbook: observability/runbooks.md#amaskeyringsealingblocked
+        dashboard: /d/amas-data
     - alert: AmasUsageDropped
       expr: sum by (job, instance) (increase(amas_usage_dropped_total[1h])) > 0
       labels:
