@@ -41,7 +41,7 @@ report_target() {
   local log=$3
   if [ "$2" = 0 ]; then
     # The total, skipped tests, and the statistics that some tests print.
-    grep -E '^PII |^contract: | through the API: |^[0-9]+ plans, |" skipped: |Test run with' "$log"
+    grep -E '^PII |^batched commands|^contract: | through the API: |^[0-9]+ plans, |" skipped: |Test run with' "$log"
     return
   fi
   grep -E '✘|^↳|error:|Fatal|fatal' "$log" | grep -vE '↳ (Testing Library Version|Target Platform)' |

@@ -56,7 +56,8 @@ private struct ConversationRun {
         usesArchive = !seed.isMultiple(of: 6)
         cluster = try Cluster.withConversations(
             settings: settings, limits: limits, idleSeconds: seed.isMultiple(of: 3) ? 300 : 2_000,
-            graceSeconds: seed.isMultiple(of: 2) ? 30 : 0)
+            graceSeconds: seed.isMultiple(of: 2) ? 30 : 0,
+            version: seed.isMultiple(of: 4) ? ClusterState.conversationsSince : ClusterState.supportedMachineVersion)
         generator = CommandGenerator(seed: seed)
         random = SeededGenerator(seed: seed &+ 1)
     }
@@ -83,7 +84,8 @@ private struct ConversationRun {
                 command.spec.cancelsAtDeadline = cancels
             }
         case 10..<36: _ = try cluster.claimTurn()
-        case 36..<58: if let job { try work(on: job, step) }
+        case 36..<39: try reportTogether(step)
+        case 39..<58: if let job { try work(on: job, step) }
         case 58..<66: try cluster.request(generator.waitCommand(state, job))
         case 66..<70: try cluster.request(generator.controlCommand(state))
         case 70..<74: try cluster.cancel(id)
@@ -100,6 +102,16 @@ private struct ConversationRun {
             cluster.pass(milliseconds: random.chance(20) ? 600_000 : 10_000)
             try cluster.fireAllTimers()
         }
+    }
+
+    /// All jobs report to their conversations in one flush.
+    private mutating func reportTogether(_ step: Int) throws {
+        var reports = cluster.state.leasedJobs.filter { !$0.task.spec.isTurn }.enumerated().compactMap { place, job in
+            let report = SubmitTask.turn("report\(step)-\(place)", to: job.task.record.lineage.conversation.name)
+            return BatchedCommand(.reporting(report, by: StepHolder(job)), chain: UInt32(place))
+        }
+        reports.removeSubrange(cluster.state.batchLength(of: reports)...)
+        try cluster.request(.commandsBatched(.with { $0.commands = reports }))
     }
 
     private mutating func work(on job: JobView, _ step: Int) throws {

@@ -217,9 +217,12 @@ struct FuzzTests {
         }
     }
 
+    /// Each command of a batch has the bounds of an entry.
     private static func isBounded(_ applied: Applied) -> Bool {
-        applied.assigned.count <= tightLimits.assignmentsPerEntry
-            && applied.released.count <= tightLimits.movesPerEntry + tightLimits.timersPerEntry
+        var commands = 1
+        if case .batch(let outcomes) = applied.outcome { commands = max(1, outcomes.count) }
+        return applied.assigned.count <= commands * tightLimits.assignmentsPerEntry
+            && applied.released.count <= commands * (tightLimits.movesPerEntry + tightLimits.timersPerEntry)
     }
 
     /// What a run has met. A run that meets little proves little.

@@ -35,10 +35,23 @@ struct TurnOrder {
         guard entry.kind == .command, !applied.isDuplicate,
             let command = try? Command(decoding: Envelope(decoding: entry.data))
         else { return nil }
-        func require(_ holds: Bool, _ text: String) throws(Violation) {
-            if !holds { throw Violation("TurnOrder", "\(text) at \(applied.index)") }
+        guard case .batch(let outcomes) = applied.outcome else {
+            return try check(command, applied.outcome, at: applied.index)
         }
-        switch (command.body, applied.outcome) {
+        var mark: Marks.Mark?
+        for (batched, outcome) in zip(command.commandsBatched.commands, outcomes) {
+            mark = try check(batched.command, outcome, at: applied.index) ?? mark
+        }
+        return mark
+    }
+
+    private mutating func check(_ command: Command, _ outcome: Outcome, at index: LogIndex) throws(Violation)
+        -> Marks.Mark?
+    {
+        func require(_ holds: Bool, _ text: String) throws(Violation) {
+            if !holds { throw Violation("TurnOrder", "\(text) at \(index)") }
+        }
+        switch (command.body, outcome) {
         case (.submitTask(let task), .task) where task.hasTurn:
             let key = task.turn.name.key
             try require(keysByTask.updateValue(key, forKey: task.taskID) == nil, "a message has two turns")

@@ -15,14 +15,13 @@ extension Process {
             raft.lastLog.index.rawValue < machine.index.rawValue + 16
         else { return }
         guard machine.agent(tenant: Self.tenant, id: Self.agent) != nil else { return propose(definition, for: nil) }
-        var commands = machine.leasedJobs.prefix(2).map {
-            report(on: $0.task.key, lease: $0.record.lease.sha256)
-        }
+        var commands = jobsToReport().map { report(on: $0.task.key, lease: $0.record.lease.sha256) }
         if machine.jobCounts(tenant: Self.tenant, queue: Workload.queue).waiting > 0 {
             var claim = claim
             claim.supportsConversations = true
             commands.append(.jobsClaimed(claim))
         }
+        commands = flush(commands)
         if world.isDisturbed, world.random.workload.chance(perMille: 300 / world.nodes.count) {
             commands.append(clientCommand())
         }
@@ -31,6 +30,31 @@ extension Process {
             if let command = world.conversationDatabase.serve(machine) { commands.append(command) }
         }
         for command in commands where isAlive { propose(command, for: nil) }
+    }
+
+    /// Detached jobs linger until two of their conversations are evicted, and then report together.
+    private func jobsToReport() -> [JobView] {
+        let turns = machine.leasedJobs.filter(\.task.spec.isTurn).prefix(2)
+        let jobs = machine.leasedJobs.filter { !$0.task.spec.isTurn }.prefix(4)
+        let evicted = jobs.map(\.task.record.lineage.conversation.name).filter(isEvicted)
+        let lingers = world.isDisturbed && Set(evicted).count < 2 && world.random.workload.chance(perMille: 980)
+        return lingers ? Array(turns) : Array(turns) + Array(jobs)
+    }
+
+    private func isEvicted(_ name: ConversationName) -> Bool {
+        machine.conversation(named: name, tenant: Self.tenant) == nil
+            && machine.mayBeArchived(name, tenant: Self.tenant)
+    }
+
+    /// Puts as many of a worker's commands into one entry as a node would.
+    private func flush(_ commands: [Command.OneOf_Body]) -> [Command.OneOf_Body] {
+        var batch = CommandsBatched()
+        batch.commands = commands.enumerated().compactMap { BatchedCommand($1, chain: UInt32($0)) }
+        batch.commands.removeSubrange(machine.batchLength(of: batch.commands)...)
+        guard batch.commands.count > 1, fitsInLog(.commandsBatched(batch)) else { return commands }
+        let addressees = batch.commands.filter(\.childSpawned.hasTurn).map(\.childSpawned.turn.name)
+        if Set(addressees.filter(isEvicted)).count > 1 { world.marks.hit(.reportsToEvictedBatched) }
+        return [.commandsBatched(batch)] + commands.dropFirst(batch.commands.count)
     }
 
     private func disturbDatabase() {
@@ -69,7 +93,7 @@ extension Process {
     /// Some turns start a detached job, which reports to the conversation.
     private func child(of task: TaskKey, lease: Data) -> ChildSpawned? {
         guard world.isDisturbed, let parent = machine.task(task), parent.record.children == 0,
-            world.random.workload.chance(perMille: parent.spec.isTurn ? 200 : 800)
+            world.random.workload.chance(perMille: parent.spec.isTurn ? 600 : 800)
         else { return nil }
         let report = message(to: parent.record.lineage.conversation.name, isBusy: false)
         var command = ChildSpawned()

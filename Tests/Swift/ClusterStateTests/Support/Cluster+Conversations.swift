@@ -14,10 +14,10 @@ extension ConversationName {
 
 extension Cluster {
     static func withConversations(
-        settings: Settings = Settings(), limits: Limits = .version1, idleSeconds: UInt32 = 0, graceSeconds: UInt32 = 0
+        settings: Settings = Settings(), limits: Limits = .version1, idleSeconds: UInt32 = 0, graceSeconds: UInt32 = 0,
+        version: UInt32 = ClusterState.conversationsSince
     ) throws -> Cluster {
-        var cluster = try Cluster(
-            nodes: 2, settings: settings, limits: limits, version: ClusterState.conversationsSince)
+        var cluster = try Cluster(nodes: 2, settings: settings, limits: limits, version: version)
         guard case .agentDefined(var command) = Command.OneOf_Body.defining("chat", queue: "q0") else {
             preconditionFailure("it defines an agent")
         }
@@ -26,6 +26,13 @@ extension Cluster {
         command.spec.cancelGraceSeconds = graceSeconds
         try cluster.request(.agentDefined(command))
         return cluster
+    }
+
+    /// Upgrades both nodes, and activates the newest version.
+    mutating func raiseVersion() throws {
+        let version = ClusterState.supportedMachineVersion
+        for node: UInt64 in 1...2 { try join(node, version: version) }
+        #expect(try propose(.setMachineVersion(.with { $0.version = version })).rejection == nil)
     }
 
     func conversation(_ name: ConversationName = .chat()) -> ConversationRecord? {

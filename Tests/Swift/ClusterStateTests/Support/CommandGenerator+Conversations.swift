@@ -11,7 +11,8 @@ extension CommandGenerator {
         let known = state.conversation(named: name, tenant: "default") ?? ConversationRecord()
         let actor = random.chance(70) ? "alice" : ""
         switch random.below(100) {
-        case 0..<20: return turn(to: name, state)
+        case 0..<4: return conversationFlush(state)
+        case 4..<20: return turn(to: name, state)
         case 20..<30: return turnClaim(state)
         case 30..<45: return turnReport(state)
         case 45..<65: return archiveWrite(state)

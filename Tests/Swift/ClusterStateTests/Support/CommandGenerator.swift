@@ -111,7 +111,7 @@ struct CommandGenerator {
 
     // MARK: Commands
 
-    private mutating func creation() -> ClusterCreated {
+    mutating func creation() -> ClusterCreated {
         .with {
             $0.clusterID = "fuzz"
             $0.generation = 1

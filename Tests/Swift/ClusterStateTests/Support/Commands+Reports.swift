@@ -15,6 +15,24 @@ extension SubmitTask {
     }
 }
 
+extension TaskSpec {
+    /// One step for the workers of the conversations' queue.
+    static var job: TaskSpec {
+        var spec = TaskSpec.simple
+        spec.steps[0].queue = "q0"
+        return spec
+    }
+}
+
+extension StepHolder {
+    init(_ job: JobView) {
+        self.init()
+        taskID = job.task.key.id
+        step = job.record.step
+        leaseSha256 = job.record.lease.sha256
+    }
+}
+
 extension Command.OneOf_Body {
     static func reporting(_ task: SubmitTask, by holder: StepHolder) -> Self {
         var command = ChildSpawned()

@@ -30,6 +30,7 @@ struct MockArchive {
             for (number, value) in part.items { items[head.incarnation, default: [:]][number] = Self.inlined(value) }
             for var turn in part.turns {
                 turn.packUser = ""
+                turn.clearFolded()
                 turn.message = Self.inlined(turn.message)
                 for index in turn.checkpoints.indices {
                     turn.checkpoints[index].value = Self.inlined(turn.checkpoints[index].value)
