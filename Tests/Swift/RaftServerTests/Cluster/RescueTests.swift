@@ -45,6 +45,24 @@ struct RescueTests {
         }
     }
 
+    @Test("a crash logs its entry and the reason, and does not count for another binary")
+    func logsCrash() async throws {
+        try await Self.inFolder { folder in
+            let result = try await #require(processExitsWith: .failure, observing: [\.standardErrorContent]) {
+                [folder = folder as String] in
+                try await Self.crash(folder, isFirst: true)
+            }
+            let entries = try #require(try CrashFile.read(folder).suspects)
+            let output = String(decoding: result.standardErrorContent, as: UTF8.self)
+            #expect(output.contains("applying log entry \(entries.lowerBound) "))
+            #expect(output.contains("crashed this process with a trap"))
+            try CrashFile.discardCrashesOfOtherBinaries(folder)
+            #expect(try CrashFile.read(folder).suspects == entries)
+            try CrashFile.discardCrashesOfOtherBinaries(folder, binary: "another")
+            #expect(try CrashFile.read(folder).suspects == nil)
+        }
+    }
+
     @Test("three crashes at one entry start the node in rescue mode; once an operator has it skipped the node goes on")
     func threeCrashes() async throws {
         try await Self.inFolder { folder in
