@@ -110,14 +110,14 @@ def test_a_malformed_flush_stores_nothing(queue):
 
 def test_a_child_that_is_started_again_has_another_id_and_the_same_key(queue):
     parent = new_job(queue)
-    spawns = [("spawn", {"name": name, "task": {"title": name, "task_type": queue.name}}) for name in "ab"]
 
     def start_children():
-        reply = flush(queue, *(operation(call, parent, **fields) for call, fields in spawns), claim=claim(queue))
+        spawns = [operation("spawn", parent, name=name, task={"title": name, "task_type": queue.name}) for name in "ab"]
+        reply = flush(queue, *spawns, claim=claim(queue))
         return sorted(reply["claim"]["body"]["jobs"], key=lambda job: job["title"])
 
     first = start_children()
-    queue.work("complete", parent, error={"message": "failed", "retryable": False})
+    queue.work("complete", parent, error={"message": "failed", "retry": False})
     queue.cluster.api("POST", f"/tasks/{parent['task_id']}/resume", {"from": "a"})
     parent = queue.job(None, protocol=3)
     second = start_children()
