@@ -24,8 +24,8 @@ from support import TIMEOUT, create_agent
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """A failed drill may leave a node down."""
-    items.sort(key=lambda item: item.path.name.endswith("drill.py"))
+    """A failed drill may leave a node down, and the conversation drill rolls the cluster back."""
+    items.sort(key=lambda item: (item.path.name.endswith("drill.py"), item.path.name == "test_conversation_drill.py"))
 
 
 @pytest.fixture(autouse=True)

@@ -1,9 +1,11 @@
 """Adds up the messages of its conversations: conversation_worker.py AGENT [hang].
 
-With `hang`, it hangs in the turns of that title.
+With `hang`, it hangs in the turns of that title. A turn with the title `order` starts a child, which reports the amount
+that it is sent to the conversation.
 """
 
 import sys
+import time
 
 import amas
 
@@ -22,7 +24,16 @@ def add(ctx):
     if ctx.message < 0:
         raise amas.NonRetryableError("the amount is negative")
     seen = {"turn": ctx.turn, "previous": previous, "sum": ctx.state["sum"]}
-    return {**seen, "attempt": ctx.attempt, "version": ctx.version}
+    child = ctx.spawn(f"{name}_child", detached=True) if ctx.title == "order" else None
+    return {**seen, "attempt": ctx.attempt, "version": ctx.version, "child": child}
+
+
+@worker.agent(f"{name}_child")
+def report(ctx):
+    amount = ctx.receive("amount")
+    # Children that report at the same moment share a flush, and so a log entry.
+    time.sleep(-time.time() % 0.5)
+    return ctx.send_to_conversation(amount)
 
 
 worker.run()

@@ -1,4 +1,7 @@
-"""Several senders write to each conversation during faults and a deployment. In between, the conversations are idle."""
+"""Several senders write to each conversation during faults and a deployment. In between, the conversations are evicted.
+
+Children report to them, and at the end the data directories come back from snapshots.
+"""
 
 import contextlib
 import itertools
@@ -14,6 +17,7 @@ import pytest
 from harness import NODES, Failure, eventually, unique
 from harness.archive import archive_early, connections
 from harness.processes import has_exited
+from harness.volumes import await_readiness, kill_nodes, restore_snapshots, start_nodes, take_snapshots
 from support import TIMEOUT, await_agent, node_fault, node_urls, show
 
 WORKER = Path(__file__).with_name("conversation_worker.py")
@@ -61,11 +65,37 @@ class Drill:
                     sender.result()
             for sender in busy:
                 sender.result()
+        self.await_turns()
+
+    def await_turns(self):
         for amount in self.task_ids.keys() - self.finished.keys():
             self.finished[amount] = self.clients[0].wait(self.task_ids[amount], timeout=SECONDS)
         eventually(lambda: self.metric("amas_conversations_unsaved") == 0, "the writes to PostgreSQL", SECONDS)
         # Any log entry now evicts them.
         archive_early(self.cluster)
+
+    def start_children(self):
+        """Each conversation gets a child that waits for an amount."""
+        with ThreadPoolExecutor(THREADS) as pool:
+            list(pool.map(lambda key: self.send(key, self.clients[0], title="order"), self.keys))
+        self.await_turns()
+        results = {key: [self.finished[amount] for amount in self.sent[key][-1] if amount > 0] for key in self.keys}
+        return {task.data["child"]: key for key, tasks in results.items() for task in tasks}
+
+    def collect_reports(self, children):
+        """All children report at once, to conversations that only PostgreSQL has."""
+        amounts = {child: next(self.numbers) for child in children}
+        client = self.clients[0]
+        loads = self.metric("amas_conversation_loads_total")
+        with ThreadPoolExecutor(THREADS) as pool:
+            list(pool.map(lambda child: client.send(child, "amount", amounts[child]), children))
+        for child, key in children.items():
+            task = client.wait(child, timeout=SECONDS)
+            assert task.status == "completed", task.error
+            self.task_ids[amounts[child]] = task.data
+            self.sent[key].append([amounts[child]])
+        self.await_turns()
+        assert self.metric("amas_conversation_loads_total") >= loads + CONVERSATIONS
 
     def metric(self, name):
         with connections(self.cluster) as nodes:
@@ -130,6 +160,19 @@ def postgres_crash(cluster):
         cluster.up()
 
 
+def roll_back(cluster):
+    """The workers keep running, so they would repeat any task that the nodes gave them again."""
+    kill_nodes(cluster)
+    restore_snapshots(cluster)
+    start_nodes(cluster)
+    await_readiness(cluster, "accept-rollback")
+    url = cluster.node_url(NODES[0])
+    cluster.send("POST", "/api/v1/cluster/accept-rollback", url=url).require_success("the rollback")
+    await_readiness(cluster)
+    accept_loss = "/conversations/accept-loss"
+    eventually(lambda: cluster.api("POST", accept_loss) or True, "the comparison", ignoring=(Failure,))
+
+
 def test_each_message_has_one_turn_in_order(cluster, drill, spawn, capsys):
     def start_workers(version):
         for node in NODES[:2]:
@@ -153,13 +196,22 @@ def test_each_message_has_one_turn_in_order(cluster, drill, spawn, capsys):
     drill.send(drill.keys[0], drill.clients[0], title="hang")
     assert first.stdout.readline()
     drill.run_through(worker_crash())
+    children = drill.start_children()
     drill.run_through(node_fault(cluster, cluster.leader(), "kill"))
     loads = drill.metric("amas_conversation_loads_total")
     drill.run_through(deployment())
     assert drill.metric("amas_conversation_loads_total") >= loads + CONVERSATIONS // 2
+    take_snapshots(cluster)
+    await_readiness(cluster)
+    drill.collect_reports(children)
     drill.run_through(postgres_crash(cluster))
     if IS_FULL:
         drill.run_through(node_fault(cluster, min(set(NODES) - {cluster.leader()}), "kill"))
+    eventually(lambda: drill.metric("amas_outbox_pending") == 0, "the projection", SECONDS)
+    roll_back(cluster)
+    for key in drill.keys:
+        drill.send(key, drill.clients[0])
+    drill.await_turns()
     for key in drill.keys:
         drill.check(key)
     results = [drill.finished[amount].data for amount in sorted(drill.finished) if amount > 0]
