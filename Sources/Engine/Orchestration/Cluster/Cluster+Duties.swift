@@ -66,7 +66,7 @@ extension Cluster {
         }
         if let record, record.record.bootID == identity.boot.rawValue, record.status != .left {
             if let reason { return isTold ? () : suspend(reason) }
-            if record.status == .available { return }
+            if record.status == .available, record.record.slots == configuration.slots || isRolledBack { return }
         }
         // One that drains by request needs its session all the same: it becomes available, then suspended.
         guard !isDraining, !state.shallLeave(identity.node),
@@ -82,7 +82,8 @@ extension Cluster {
                     $0.bootID = identity.boot.rawValue
                     $0.incarnation = identity.incarnation.rawValue
                     $0.name = configuration.name
-                    $0.slots = configuration.slots
+                    // Tasks that may not start must not count this boot's end as their crash.
+                    $0.slots = isRolledBack ? 0 : configuration.slots
                     $0.machineVersionMax = configuration.server.machineVersionMax
                     $0.peerAddress = "\(configuration.server.advertised ?? configuration.server.listen)"
                     $0.httpAddress = configuration.httpAddress
