@@ -32,7 +32,14 @@ prepare_suite() {
   add_test_packages pytest
   case $1 in
     Agents) require_packages bubblewrap shellcheck ;;
-    Compatibility) add_test_packages uvloop ;;
+    Compatibility)
+      add_test_packages uvloop
+      # Node runs the TypeScript package from its sources, so nothing is built.
+      export TEST_NODE=""
+      if command -v micromamba >/dev/null; then
+        install_typescript
+        TEST_NODE=${node:?}
+      fi ;;
     Conformance)
       prepare_typescript
       install_amas_package ;;

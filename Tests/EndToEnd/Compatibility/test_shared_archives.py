@@ -5,7 +5,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from harness import PROJECT
+from harness import PROJECT, typescript
 from servers import execute
 
 SHARED = PROJECT.parent / "shared"
@@ -18,4 +18,10 @@ pytestmark = pytest.mark.skipif(not CHECK.exists(), reason="../shared/tools/comp
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_archive_opens_without_breaks(release):
     archive = SHARED / f"data/releases/{release}.tar.xz"
-    assert ": 0 breaks" in execute(sys.executable, CHECK, "check", os.environ["TEST_AMAS"], archive, cwd=PROJECT)
+    environment = {"PATH": os.environ["PATH"], "NODE": typescript.NODE}
+    report = execute(sys.executable, CHECK, "check", os.environ["TEST_AMAS"], archive, cwd=PROJECT, env=environment)
+    assert ": 0 breaks" in report
+    # Without Node, the check leaves out the waiting TypeScript tasks and still succeeds.
+    if "not checked" in report:
+        assert not typescript.NODE, report
+        pytest.skip(f"the TypeScript tasks were not checked: {typescript.MISSING}")
