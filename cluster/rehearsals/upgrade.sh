@@ -21,6 +21,17 @@ has_snapshots_after() {
   for url in ${AMAS_NODES//,/ }; do AMAS_URL=$url holds /cluster ".indices.snapshot > $1" || return 1; done
 }
 
+# Each round continues all earlier conversations and begins one, so each program reads what the other has stored.
+conversations_since=13 round=0
+take_turns() {
+  [ "$old" -ge $conversations_since ] || return 0
+  [ $round -gt 0 ] || api /agents -o /dev/null --json \
+    '{"agent_id": "rehearsal_chat", "name": "rehearsal_chat", "queue": "rehearsal_chat", "conversation": true}'
+  round=$((round + 1))
+  PYTHONPATH="$project/Sources/Python" python3 -B "$project/cluster/rehearsals/take_turns.py" $round ||
+    fail "a conversation has failed in round $round"
+}
+
 # Each node leads once it is back, so that both programs lead followers of the other.
 roll_to() {
   local number folder
@@ -33,6 +44,7 @@ roll_to() {
     await_cluster
     [ "/proc/$(pid_of "node$number")/exe" -ef "$1" ] || fail "node$number does not run $1"
     eventually "node$number is leader" amas cluster transfer-leadership "$number"
+    take_turns
     await_tasks
   done
 }
@@ -42,6 +54,7 @@ export AMAS_CLUSTER_LOG_MEGABYTES=1
 prepare_cluster "$previous"
 start_cluster
 start_load
+take_turns
 
 step "upgrading with rollback still possible"
 AMAS_CLUSTER_COMPAT_VERSION=$old roll_to "$current"
@@ -53,6 +66,7 @@ roll_to "$previous"
 step "finalizing the upgrade (state machine version $new)"
 roll_to "$current"
 eventually "the new version is active" holds /cluster ".machine_version == $new"
+take_turns
 await_tasks
 stop_load
 verify_tasks "$work/accepted"
