@@ -13,7 +13,7 @@ from pathlib import Path
 import amas
 import pytest
 from harness import NODES, PROJECT, Cluster, eventually, execute, free_port_range, running_cluster
-from support import TIMEOUT, awaited_approval, node_fault
+from support import TIMEOUT, await_agent, awaited_approval, node_fault
 
 TOKEN = "made-up-token"
 LARGE_BYTES = 1_200_000
@@ -48,6 +48,22 @@ def private_site() -> Iterator[str]:
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         yield f"http://127.0.0.1:{server.server_port}"
         server.shutdown()
+
+
+@pytest.fixture
+def chat(cluster: Cluster) -> Iterator[str]:
+    """The ID of an agent that replies with the number of its replies in the conversation."""
+    worker = amas.Worker("chat", url=cluster.url, token=cluster.key, grace_seconds=0)
+
+    @worker.agent("chat", conversation=True)
+    def count_replies(ctx):
+        ctx.state["replies"] = ctx.state.get("replies", 0) + 1
+        return ctx.state["replies"]
+
+    threading.Thread(target=worker.run, daemon=True).start()
+    await_agent(cluster, "chat")
+    yield "chat"
+    worker.stop()
 
 
 def key_id(key: str) -> str:
@@ -174,14 +190,10 @@ def test_everything_is_readable_after_a_reseal_and_the_removal_of_the_old_key(
     assert resealed == secret | {"key_id": key_id(new), "updated_at": resealed["updated_at"]}
 
 
-def test_a_member_with_another_keyring_neither_leads_nor_costs_any_data(cluster, client, serve, tmp_path):
+def test_a_member_with_another_keyring_neither_leads_nor_costs_any_data(cluster, client, serve, chat, tmp_path):
     key, odd_keyring = (cluster.data / "keyring").read_text().strip(), tmp_path / "keyring"
     odd_keyring.write_text(secrets.token_hex(32))
     paid = []
-
-    def count_replies(ctx):
-        ctx.state["replies"] = ctx.state.get("replies", 0) + 1
-        return ctx.state["replies"]
 
     def pay_and_fail_once(ctx):
         ctx.step("pay", paid.append, "once")
@@ -192,12 +204,14 @@ def test_a_member_with_another_keyring_neither_leads_nor_costs_any_data(cluster,
         return client.conversation(chat, customer).ask("hello", timeout=TIMEOUT)
 
     def await_eviction():
+        # This linearizable read makes node1 catch up, so that its gauge counts the latest turn.
+        cluster.send("GET", f"/api/v1/agents/{chat}/conversations/old", url=cluster.node_url("node1"))
         eventually(lambda: gauge(cluster, "node1", "amas_conversations") == 0, "the eviction of the conversations")
 
     def store_secret(name):
         return cluster.send("POST", "/api/v1/secrets", {"name": name, "value": TOKEN, "host": "git.example.org"})
 
-    chat, payer = serve(count_replies, {"conversation": True}), serve(pay_and_fail_once)
+    payer = serve(pay_and_fail_once)
     cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": 1})
     assert [reply("old"), reply("idle")] == [1, 1]
     await_eviction()
@@ -211,7 +225,7 @@ def test_a_member_with_another_keyring_neither_leads_nor_costs_any_data(cluster,
         assert [gauge(cluster, node, "amas_keyring_missing_keys") for node in NODES] == [0, 0, 1]
         assert [gauge(cluster, node, "amas_keyring_sealing_blocked") for node in NODES] == [1, 1, 1]
         access = {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
-        assert missing in execute(cluster.amas, "doctor", env=access, exit_codes=(1,))
+        assert missing in execute(cluster.amas, "doctor", env=access, exit_codes=(3,))
         eventually(lambda: member_statuses(cluster) == ["available", "available", "suspended"], "the suspension")
 
         term = cluster.api("GET", "/cluster")["term"]
@@ -223,6 +237,7 @@ def test_a_member_with_another_keyring_neither_leads_nor_costs_any_data(cluster,
             return status["term"] >= term + 2 and status["leader"] in ("node1", "node2")
 
         eventually(has_handed_over, "node3 to lead and to hand leadership over")
+        assert missing in (cluster.data / "nodes/node3/log").read_text()
         assert [reply("old"), reply("new")] == [2, 1]
         # The load balancer repeats on another node what node3 cannot decrypt.
         for _ in NODES:
