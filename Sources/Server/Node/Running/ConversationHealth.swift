@@ -37,7 +37,9 @@ struct ConversationHealth: Sendable {
                 + Self.lossRemedy
         }
         guard faults.lost > 0 || faults.hasUncountedLosses else { return nil }
-        let subject = faults.hasUncountedLosses ? "an unknown number of conversations" : Self.counted(faults.lost)
+        // A lost conversation that was written again and then evicted is not counted until its next message.
+        let subject =
+            faults.hasUncountedLosses ? "an unknown number of conversations" : "at least \(Self.counted(faults.lost))"
         return "PostgreSQL has lost writes of \(subject), whose turns fail with state_lost. \(Self.lossRemedy)"
     }
 
