@@ -84,8 +84,7 @@ private struct ConversationRun {
                 command.spec.cancelsAtDeadline = cancels
             }
         case 10..<36: _ = try cluster.claimTurn()
-        case 36..<39: try reportTogether(step)
-        case 39..<58: if let job { try work(on: job, step) }
+        case 36..<58: if let job { try work(on: job, step) }
         case 58..<66: try cluster.request(generator.waitCommand(state, job))
         case 66..<70: try cluster.request(generator.controlCommand(state))
         case 70..<74: try cluster.cancel(id)
@@ -123,6 +122,7 @@ private struct ConversationRun {
             var spec = TaskSpec.simple
             spec.steps[0].queue = "q0"
             try cluster.request(.spawning("job\(step)", spec, by: holder, detached: true))
+        case 0 where cluster.state.leasedJobs.count(where: { !$0.task.spec.isTurn }) > 1: try reportTogether(step)
         case 0..<2 where !job.task.spec.isTurn:
             let name = job.task.record.lineage.conversation.name
             try cluster.request(.reporting(.turn("report\(step)", to: name), by: holder))
