@@ -1922,6 +1922,19 @@ export interface Schemas {
     "roles": Array<Schemas["Role"]>;
     "total": number;
   };
+  "RollbackPlan": {
+    "finished_tasks": number;
+    "generation": number;
+    "undone": Array<{
+      "action": string;
+      "actor": string;
+      "resource": string;
+      "time": string;
+    }>;
+  };
+  "RollbackRequest": {
+    "dry_run"?: boolean;
+  };
   "Rule": {
     "action"?: Record<string, unknown>;
     "baseline_target"?: string;
@@ -4257,6 +4270,12 @@ export interface Operations {
   "POST /api/v1/chat/stop": {
     "options": Record<string, unknown>;
     "response": null;
+  };
+  "POST /api/v1/cluster/accept-rollback": {
+    "options": {
+      "body"?: Schemas["RollbackRequest"];
+    };
+    "response": Schemas["RollbackPlan"];
   };
   "POST /api/v1/cluster/graph/rebuild": {
     "options": {
