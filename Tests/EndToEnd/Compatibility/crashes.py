@@ -35,7 +35,8 @@ def run_first_turn(node: Node, key: str) -> str:
     lease = claim(node, "chat")["lease"]
     job = {"title": "Job", "task_type": "job"}
     node.api("POST", "/work/spawn", {"lease": lease, "name": "job", "task": job, "detached": True})
-    node.api("POST", "/work/complete", {"lease": lease, "result": None, "conversation": {"append": [f"order of {key}"]}})
+    change = {"append": [f"order of {key}"]}
+    node.api("POST", "/work/complete", {"lease": lease, "result": None, "conversation": change})
     return str(claim(node, "job")["lease"])
 
 
