@@ -22,6 +22,7 @@ public final class KeyringMonitor: Sendable {
     private let service: KeyringService
     private let members: MemberKeyrings
     private let logger: Logger
+    private let loggedProblem = Mutex<String?>(nil)
 
     public init(
         cluster: Cluster, service: KeyringService, members: MemberKeyrings, registry: MetricsRegistry, logger: Logger
@@ -54,24 +55,27 @@ public final class KeyringMonitor: Sendable {
     }
 
     private func exchangeReports() async {
-        var logged: String?
         repeat {
             let own = NodeKeyring(name: cluster.configuration.name, report: await service.poll.announce())
             var running = await members.snapshot(ownKeyIDs: own.usableKeys.keyIDs).members
             guard !Task.isCancelled else { return }
             running[cluster.identity.node] = own
             cluster.keyrings.withLock { [running] in $0.update(members: running) }
-            let current = problem
-            if current != logged { log(current) }
-            logged = current
+            logChangedProblem()
         } while (try? await Task.sleep(for: Self.reportInterval)) != nil
     }
 
-    private func log(_ problem: String?) {
-        if let problem {
-            logger.warning("a keyring lacks a key", metadata: ["reason": "\(problem)"])
-        } else {
-            logger.notice("the running members have all keys again")
+    /// Reports and scans both call this, because the cluster acts on either at once, and the log must name the reason.
+    private func logChangedProblem() {
+        loggedProblem.withLock { logged in
+            let current = problem
+            guard current != logged else { return }
+            logged = current
+            if let current {
+                logger.warning("a keyring lacks a key", metadata: ["reason": "\(current)"])
+            } else {
+                logger.notice("the running members have all keys again")
+            }
         }
     }
 
@@ -113,6 +117,7 @@ public final class KeyringMonitor: Sendable {
         cluster.keyrings.withLock { [found, isComplete] in
             $0.keysInUse = isComplete ? found : $0.keysInUse.union(found)
         }
+        logChangedProblem()
         return isComplete
     }
 }
