@@ -201,6 +201,13 @@ swift_build() {
     fail "the build failed; run: cd $PWD && $project/cluster/swift build -c $*"
 }
 
+# The times are those of docs/contributing.md. usage: announce_build WHAT debug|release
+announce_build() {
+  local minutes=15
+  [ "$2" = debug ] || minutes=35
+  step "building $1 ($2); on two cores, a first build takes about $minutes minutes"
+}
+
 # Prints where the program is. Needs packages.sh. usage: build_amas TREE debug|release [PRODUCT]
 build_amas() {
   local product=${3:-amas}
@@ -208,7 +215,7 @@ build_amas() {
   # shellcheck disable=SC2086
   require_packages $swift_packages
   [ "$product" != amas ] || [ ! -x "$1/cluster/dashboard" ] || "$1/cluster/dashboard" || exit
-  step "building $product in $1 ($2); the first build takes several minutes"
+  announce_build "$product in $1" "$2"
   (cd "$1" && swift_build "$2" --product "$product") || exit
   realpath "$1/.build/$2/$product"
 }
