@@ -36,6 +36,16 @@ run_target() {
   return $code
 }
 
+# ProcessTests prints lines such as "log of NAME node1: …" for every test. usage: print_node_logs_of_failed_tests LOG
+print_node_logs_of_failed_tests() {
+  local test node
+  sed -nE 's/^✘ Test (.*) failed after .*/\1/p' "$1" | sed -E 's/ with [0-9]+ test cases?$//' | while read -r test; do
+    for node in node{1..9}; do
+      grep -aF "log of $test $node: " "$1" | tail -n 10 | cut -c"$((${#test} + 9))-$((${#test} + 400))" || true
+    done
+  done
+}
+
 # usage: report_target TARGET EXIT_CODE LOG
 report_target() {
   local log=$3
@@ -44,7 +54,8 @@ report_target() {
     grep -E '^PII |^batched commands|^contract: | through the API: |^[0-9]+ plans, |" skipped: |Test run with' "$log"
     return
   fi
-  grep -E '✘|^↳|error:|Fatal|fatal' "$log" | grep -vE '↳ (Testing Library Version|Target Platform)' |
+  print_node_logs_of_failed_tests "$log"
+  grep -E '✘|^↳|error:|Fatal|fatal' "$log" | grep -vE '↳ (Testing Library Version|Target Platform)|^log of ' |
     cut -c1-2000 | tail -60 || true
   tail -3 "$log"
   if [ "$2" = 124 ]; then

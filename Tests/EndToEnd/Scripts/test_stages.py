@@ -13,8 +13,8 @@ from harness import PROJECT, eventually, execute
 STAGES = PROJECT / "cluster/lib/stages"
 
 
-def command(*stages, slots=2):
-    return [sys.executable, STAGES / "schedule.py", ".", str(slots), *itertools.chain(*stages)]
+def command(*stages, slots=2, options=()):
+    return [sys.executable, STAGES / "schedule.py", *options, ".", str(slots), *itertools.chain(*stages)]
 
 
 @pytest.fixture(autouse=True)
@@ -72,3 +72,45 @@ def test_the_run_ends_with_what_it_has_left_out():
     Path("omitted").write_text("stage release\n")
     output = execute(*command(("suite", "timed", "", "echo pytest slow >>omitted")))
     assert re.search(r"\ntotal .*\n\nOnly --all .*:\n    pytest slow\n    stage release\n\n.* passed\n$", output)
+
+
+def test_the_summary_shows_the_budget_beside_the_cpu_time():
+    Path("page.md").write_text("| Stage | CPU |\n|---|--:|\n| `build` | 12m05s |\n| `unit-tests` | 1m00s |\n")
+    stages = [(name, "timed", "", "true") for name in ("build", "unit-tests", "new")]
+    rows = execute(*command(*stages, options=["--budget", "page.md"])).split("\n\n")[1].splitlines()
+    assert rows[0].split()[3:] == ["CPU", "budget"]
+    assert [row.split()[4:] for row in rows[1:4]] == [["12m05s", "passed"], ["1m00s", "passed"], ["passed"]]
+    assert rows[4].split()[-1] == "13m05s"
+
+
+def test_failed_repeats_only_what_has_not_passed_and_what_that_needs():
+    stages = [
+        ("packages", "timed", "", "true"),
+        ("build", "timed", "packages", "test ! -e broken"),
+        ("good", "timed", "build", "true"),
+        ("bad", "timed", "build", "test -e fixed"),
+        ("dependent", "timed", "bad", "true"),
+    ]
+
+    def repeat(exit_code):
+        return re.findall(r"▸ (\w+)", execute(*command(*stages, options=["--failed"]), exit_codes=[exit_code]))
+
+    assert "./cluster/test --failed" in execute(*command(*stages), exit_codes=[1])
+    Path("broken").touch()
+    assert repeat(1) == ["packages", "build"]
+    Path("broken").rename("fixed")
+    assert repeat(0) == ["packages", "build", "bad", "dependent"]
+    assert repeat(0) == []
+
+
+def test_a_failed_swift_target_shows_the_node_logs_of_the_failed_tests_only():
+    Path("full.log").write_text(
+        'log of "one [a]" node1: disk is full\n'
+        'log of "two" node1: fatal but expected\n'
+        '✘ Test "one [a]" recorded an issue at A.swift:1:2: Expectation failed\n'
+        '✘ Test "one [a]" with 2 test cases failed after 1.0 seconds with 1 issue.\n'
+        '✔ Test "two" passed after 1.0 seconds.\n'
+    )
+    output = execute("bash", "-c", f". '{PROJECT}/cluster/lib/test-steps.sh'; report_target Sample 1 full.log")
+    assert output.startswith('node1: disk is full\n✘ Test "one [a]" recorded an issue')
+    assert "fatal but expected" not in output

@@ -10,6 +10,7 @@ from pathlib import Path
 from .endpoint import PASSWORD, Endpoint
 from .failure import Failure
 from .processes import execute, has_exited
+from .server_logs import watching_logs
 from .transport import request
 from .waiting import eventually
 
@@ -43,6 +44,9 @@ class Cluster(Endpoint):
 
     def pid(self, node: str) -> int:
         return int((self.data / "nodes" / node / "pid").read_text())
+
+    def logs(self) -> dict[str, Path]:
+        return {log.parent.name: log for log in sorted(self.data.glob("nodes/*/log"))}
 
     def stop(self, node: str, signal_number: int) -> None:
         process = self.pid(node)
@@ -115,6 +119,7 @@ def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, 
         # PostgreSQL runs as another user if this process is root.
         directory.chmod(0o711)
         stack.callback(cluster.script, "down", "--purge")
+        stack.enter_context(watching_logs(cluster.logs))
         cluster.up()
         eventually(lambda: cluster.api("GET", "/users")["users"], "the first user")
         eventually(cluster.has_newest_version, "the state machine version to rise")

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from .failure import Failure
+from .server_logs import watching_logs
 from .waiting import eventually
 
 Value = TypeVar("Value")
@@ -32,7 +33,7 @@ def running_server(
     A failed request in `is_ready` means "not yet". The options are those of `subprocess.Popen`.
     """
     with (
-        log.open("w+b") if log else tempfile.TemporaryFile() as output,
+        log.open("w+b") if log else tempfile.NamedTemporaryFile() as output,
         subprocess.Popen(command, stdin=subprocess.PIPE, stdout=output, stderr=output, **options) as process,
     ):
 
@@ -46,7 +47,9 @@ def running_server(
             return None
 
         try:
-            yield eventually(poll, f"{command[0]} to start")
+            value = eventually(poll, f"{command[0]} to start")
+            with watching_logs(lambda: {Path(command[0]).name: Path(output.name)}):
+                yield value
         finally:
             process.terminate()
             try:

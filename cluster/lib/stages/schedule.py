@@ -1,12 +1,18 @@
-"""Runs the stages of ./cluster/test. usage: schedule.py LOG_DIRECTORY SLOTS [NAME KIND NEEDS COMMAND]...
+"""Runs the stages of ./cluster/test.
+
+usage: schedule.py [--failed] [--budget FILE] LOG_DIRECTORY SLOTS [NAME KIND NEEDS COMMAND]...
 
 Stages start in the given order, as soon as their kind allows it and the earlier stages in NEEDS, a list separated by
 spaces, have passed. COMMAND is a line of bash. A failure skips only the stages that need the failed one.
 
 The file LOG_DIRECTORY/omitted, to which stages may append, has a line for each test that the run leaves out.
+LOG_DIRECTORY/passed lists the stages that have passed. With --failed, only the others run, with the stages that they
+need. The summary shows each stage's CPU time beside its row in the Markdown table of the budget FILE.
 """
 
+import argparse
 import os
+import re
 import signal
 import sys
 import time
@@ -16,7 +22,8 @@ from pathlib import Path
 
 SHOWN_LINES = 200
 # The end of the output repeats so much of each failed stage's log, because CI systems often show only that.
-REPEATED_LINES = 12
+# That is enough for a failed test, its traceback and the tails of the logs of three nodes.
+REPEATED_LINES = 70
 REPEATED_CHARACTERS = 500
 INTERRUPTS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
 
@@ -68,11 +75,28 @@ def minutes(seconds: float) -> str:
     return "{}m{:02}s".format(*divmod(round(seconds), 60))
 
 
+def read_budget(page: str) -> dict[str, int]:
+    """Returns the seconds of each stage that has a row such as "| `lint` | 1m30s |"."""
+    rows = re.findall(r"^\| `([\w-]+)` \| (\d+)m(\d\d)s \|", Path(page).read_text(), re.MULTILINE)
+    return {name: int(whole_minutes) * 60 + int(seconds) for name, whole_minutes, seconds in rows}
+
+
+def stages_to_repeat(stages: list[Stage], passed: set[str]) -> list[Stage]:
+    """Returns the stages that have not passed and those that they need, such as the build, which may be out of date."""
+    names: set[str] = set()
+    for stage in reversed(stages):
+        if stage.name in names or stage.name not in passed:
+            names.update([stage.name], (need.name for need in stage.needs))
+    return [stage for stage in stages if stage.name in names]
+
+
 class Scheduler:
-    def __init__(self, stages: list[Stage], slots: int, omitted: Path) -> None:
+    def __init__(self, stages: list[Stage], slots: int, directory: Path, budget: dict[str, int]) -> None:
         self.stages: list[Stage] = stages
         self.slots: int = slots
-        self.omitted: Path = omitted
+        self.omitted: Path = directory / "omitted"
+        self.passed: Path = directory / "passed"
+        self.budget: dict[str, int] = budget
         self.running: dict[int, Stage] = {}
         self.origin: float = time.monotonic()
 
@@ -112,6 +136,9 @@ class Scheduler:
                 stage.exit_code = os.waitstatus_to_exitcode(status)
                 stage.wall_seconds = self.seconds - (stage.start_seconds or 0)
                 stage.cpu_seconds = usage.ru_utime + usage.ru_stime
+                if stage.exit_code == 0:
+                    with self.passed.open("a") as file:
+                        print(stage.name, file=file)
                 self.report(stage)
 
     def report(self, stage: Stage) -> None:
@@ -127,17 +154,21 @@ class Scheduler:
             os.waitpid(pid, 0)
 
     def print_summary(self) -> None:
-        rows = [("stage", "start", "wall", "CPU", "")]
+        rows = [("stage", "start", "wall", "CPU", "budget", "")]
         for stage in self.stages:
             start, wall, cpu = map(minutes, (stage.start_seconds or 0, stage.wall_seconds, stage.cpu_seconds))
-            rows.append((stage.name, start, wall, cpu, stage.result))
-        rows.append(("total", "", minutes(self.seconds), minutes(sum(stage.cpu_seconds for stage in self.stages)), ""))
-        print("", *("{:24}{:>8}{:>8}{:>8}  {}".format(*row).rstrip() for row in rows), sep="\n", flush=True)
+            budget = minutes(self.budget[stage.name]) if stage.name in self.budget else ""
+            rows.append((stage.name, start, wall, cpu, budget, stage.result))
+        total_cpu = minutes(sum(stage.cpu_seconds for stage in self.stages))
+        total_budget = minutes(sum(self.budget.get(stage.name, 0) for stage in self.stages))
+        rows.append(("total", "", minutes(self.seconds), total_cpu, total_budget, ""))
+        layout = "{0:24}{1:>8}{2:>8}{3:>9}" + ("{4:>9}" if self.budget else "") + "  {5}"
+        print("", *(layout.format(*row).rstrip() for row in rows), sep="\n", flush=True)
 
     def print_omitted(self) -> None:
         if self.omitted.exists():
             heading = "Only --all runs these, besides all seeds of the randomized tests and the full loads:"
-            lines = sorted(self.omitted.read_text().splitlines())
+            lines = sorted(set(self.omitted.read_text().splitlines()))
             print("\n" + "\n    ".join([heading, *lines]) + "\n", flush=True)
 
     def run(self) -> int:
@@ -162,21 +193,40 @@ class Scheduler:
                 lines = [line[:REPEATED_CHARACTERS] for line in stage.last_lines(REPEATED_LINES)]
                 self.log("\n    ".join([f"the log of {stage.name} ends with:", *lines]))
             self.log(f"✘ failed: {', '.join(stage.name for stage in failed)}; the logs are in {failed[0].log.parent}")
+            self.log("to run again only what has failed: ./cluster/test --failed")
             return 1
         self.log("✓ all checks passed")
         return 0
 
 
-def main() -> int:
-    directory, slots, *plan = sys.argv[1:]
+def parse_plan(plan: list[str], directory: Path) -> list[Stage]:
     stages: dict[str, Stage] = {}
     while plan:
         name, kind, needs, command, *plan = plan
         if name in stages:
             sys.exit(f"error: two stages are named {name}")
         earlier = [stages[need] for need in needs.split()]
-        stages[name] = Stage(name, Kind(kind), earlier, command, Path(directory, f"{name}.log"))
-    return Scheduler(list(stages.values()), int(slots), Path(directory, "omitted")).run()
+        stages[name] = Stage(name, Kind(kind), earlier, command, directory / f"{name}.log")
+    return list(stages.values())
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--failed", action="store_true")
+    parser.add_argument("--budget", type=read_budget, default={})
+    parser.add_argument("directory", type=Path)
+    parser.add_argument("slots", type=int)
+    parser.add_argument("plan", nargs=argparse.REMAINDER)
+    options = parser.parse_args()
+    stages = parse_plan(options.plan, options.directory)
+    record = options.directory / "passed"
+    passed = set(record.read_text().split()) if options.failed and record.exists() else set()
+    stages = stages_to_repeat(stages, passed)
+    record.write_text("".join(f"{name}\n" for name in passed - {stage.name for stage in stages}))
+    if not stages:
+        print("✓ no stage of the last run has failed")
+        return 0
+    return Scheduler(stages, options.slots, options.directory, options.budget).run()
 
 
 if __name__ == "__main__":

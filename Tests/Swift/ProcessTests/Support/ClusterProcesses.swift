@@ -7,6 +7,7 @@ import LoopbackServer
 import Programs
 import Synchronization
 import TestSupport
+import Testing
 
 /// A cluster of real processes, made by `cluster/up`, of one test. Whatever becomes of the test, a small shell that holds
 /// the other end of a pipe takes it down.
@@ -39,7 +40,7 @@ final class ClusterProcesses: Sendable {
         nodes = zip(names, ports).map { Node(name: $0, port: $1) }
     }
 
-    /// Runs a cluster for the time of `body`. If that throws, the nodes' complaints are printed.
+    /// Runs a cluster for the time of `body`. Then it prints the nodes' last warnings.
     /// - Parameter environment: settings for every node, until it is started again.
     static func run(
         environment: [String: String] = [:],
@@ -53,9 +54,9 @@ final class ClusterProcesses: Sendable {
             try await up(folder, environment)
             result = .success(try await body(ClusterProcesses(folder: folder)))
         } catch {
-            printComplaints(of: folder)
             result = .failure(error)
         }
+        printWarnings(in: folder)
         await guardian.release()
         try result.get()
     }
@@ -70,21 +71,30 @@ final class ClusterProcesses: Sendable {
     private static func up(_ folder: String, _ environment: [String: String]) async throws {
         let port = try TestPort.reserveBlock().lowerBound
         try await Script.run(
-            [script("up"), "--amas", "\(project)/.build/debug/amas", "--no-demo", "--data", folder, "--port", "\(port)"],
+            [script("up"), "--amas", binary, "--no-demo", "--data", folder, "--port", "\(port)"],
             environment: TestSize.nodeSettings.merging(environment) { $1 })
     }
 
     static let project = Checkout.root
+    private static let binary = "\(project)/.build/debug/amas"
 
     static func script(_ name: String) -> String { "\(project)/cluster/\(name)" }
 
-    private static func printComplaints(of folder: String) {
+    /// A failed expectation throws nothing, so this prints after every test. `./cluster/test` shows the lines of the
+    /// tests that have failed.
+    private static func printWarnings(in folder: String) {
+        let test = Test.current?.displayName.map { "\"\($0)\"" } ?? Test.current?.name ?? ""
         for node in (try? FileManager.default.contentsOfDirectory(atPath: folder + "/nodes"))?.sorted() ?? [] {
-            let log = (try? String(contentsOfFile: "\(folder)/nodes/\(node)/log", encoding: .utf8)) ?? ""
-            let complaints = log.split(separator: "\n").filter { !$0.contains(#""level":"info""#) }
-            print("—— \(node)\n" + complaints.suffix(40).joined(separator: "\n"))
+            let log = (try? Data(contentsOf: URL(fileURLWithPath: "\(folder)/nodes/\(node)/log"))) ?? Data()
+            let lines = String(decoding: log.suffix(searchedLogBytes), as: UTF8.self).utf8.split(separator: 0x0A)
+            let warnings = lines.reversed().lazy.map { String(decoding: $0, as: UTF8.self) }
+                .filter { strstr($0, #""level":"info""#) == nil }
+            for line in Array(warnings.prefix(printedWarnings)).reversed() { print("log of \(test) \(node): \(line)") }
         }
     }
+
+    private static let searchedLogBytes = 1 << 20
+    private static let printedWarnings = 40
 
     // MARK: What a test does to it
 
@@ -126,7 +136,7 @@ final class ClusterProcesses: Sendable {
 
     /// Starts what does not run; `up` is made for that.
     func startAgain() async throws {
-        try await Script.run([Self.script("up"), "--debug", "--no-demo", "--data", folder])
+        try await Script.run([Self.script("up"), "--amas", Self.binary, "--no-demo", "--data", folder])
     }
 
     /// Ends the nodes in good order, so that their logs can be read; the data stays.
