@@ -20,9 +20,13 @@ extension RequestHandler {
         if let field, !field.isNull, !TeamName.isValid(field.stringValue ?? "") {
             throw .invalid("team", "must be null, or \(TeamName.expectation)")
         }
+        return try team(named: field.map { $0.stringValue ?? "" }, current: current, call)
+    }
+
+    /// - Parameter requested: nil for the caller's default, and empty for no team.
+    func team(named requested: String?, current: String?, _ call: Call) throws(Problem) -> String {
         do throws(TeamRefusal) {
-            return try call.caller.team(
-                requested: field.map { $0.stringValue ?? "" }, current: current, in: cluster.state)
+            return try call.caller.team(requested: requested, current: current, in: cluster.state)
         } catch {
             throw error.isForbidden ? Problem(.forbidden, error.reason) : .invalid("team", error.reason)
         }

@@ -69,22 +69,14 @@ extension TaskSubmission {
         request.name = name
         try await require(.executeTasks, for: "a message continues a conversation", call)
         if request.ifBusyCode == .interrupt { try await require(.cancelTasks, for: "if_busy is interrupt", call) }
-        var task = call
-        task.body = JSONWriter.document { json in
-            json.object { json in
-                json.field("task_type", agent.taskTypes.first ?? name.agent)
-                json.field("agents", strings: [name.agent])
-                if body["title"] == nil { json.field("title", "Message to \(name.agent)") }
-                // The sender's team must not see a turn of another user's conversation.
-                if name.user != call.caller.name { json.field("team", name.team.isEmpty ? nil : name.team) }
-                for field in Self.turnFields {
-                    guard let value = body[field] else { continue }
-                    json.name(field)
-                    json.raw(call.body[value.range])
-                }
-            }
-        }
-        var command = try await submission(task, isTurn: true).command
+        var task = TaskRequest(fields: Self.turnFields, of: body, in: call.body)
+        task.isTurn = true
+        task.defaultTitle = "Message to \(name.agent)"
+        task.taskType = agent.taskTypes.first ?? name.agent
+        task.agent = AgentID(rawValue: name.agent)
+        // The sender's team must not see a turn of another user's conversation.
+        if name.user != call.caller.name { task.team = name.team }
+        var command = try await submission(of: task, call).command
         command.turn = request
         return command
     }

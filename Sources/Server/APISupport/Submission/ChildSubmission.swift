@@ -27,14 +27,15 @@ package struct ChildSubmission: Sendable {
     ) {
         let parent = job.task.spec
         let sibling = try await requireAllowed(task, under: job)
-        var body = Array(call.body[task.range])
-        // Other agents may take the same task type.
-        if let sibling { body.insert(contentsOf: #","agents":["\#(sibling)"]"#.utf8, at: body.count - 1) }
-        let request = try self.request(body, in: "task", under: job)
+        let request = try self.request(Array(call.body[task.range]), in: "task", under: job)
         var child: SubmitTask
         do throws(Problem) {
             _ = try await authorizer.guarded(TaskSubmission.route).handler(request)
-            child = try await submission.submission(request, parentScope: scope(ofAgentOf: job)).command
+            var requested = try TaskRequest(body: request.body, limits: submission.limits)
+            // Other agents may take the same task type.
+            requested.agent = sibling.map { AgentID(rawValue: $0) }
+            requested.parentScope = scope(ofAgentOf: job)
+            child = try await submission.submission(of: requested, request).command
         } catch {
             // A worker stops when it gets 403, which means that its own key is refused.
             throw error.code == .forbidden ? .invalid("task", error.detail ?? "is not allowed") : error

@@ -24,7 +24,8 @@ extension TaskDraft {
         case "callback_url", "callback_secret", "run_at": takeAutomation(field, value)
         case "tags": tags(value)
         case "plan": plan = value
-        case "team": team = value
+        // `TaskSubmission` reads it, because the team decides which agents the draft may have.
+        case "team": break
         case "depends_on": dependencies(value)
         case "auto_execute": autoExecute(value)
         case "deadline_seconds": deadline(value)

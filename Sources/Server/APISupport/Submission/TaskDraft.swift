@@ -21,7 +21,6 @@ struct TaskDraft {
     var problems: [FieldProblem] = []
     var agents: [AgentID]?
     var plan: JSONNode?
-    var team: JSONNode?
     var policy: Selection.Policy?
     var selection: Selection?
     var ranking: Ranking?
@@ -45,21 +44,22 @@ struct TaskDraft {
         var namesSecretFile: Bool
         /// A parameter or an action that nodes before state machine version 12 would ignore or fail on.
         var newFeature: String?
-        var team: JSONNode?
     }
 
-    /// Reads and checks a body.
+    /// Reads and checks a request.
     static func read(
-        _ text: [UInt8], agents: KnownAgents, selecting context: SelectionContext, egress: EgressPolicy,
+        _ request: TaskRequest, agents: KnownAgents, selecting context: SelectionContext, egress: EgressPolicy,
         limits: APILimits
     ) async throws(Problem) -> Accepted {
-        let members = try JSONNode.body(text, limits).members
-        var draft = TaskDraft(limits: limits, catalog: agents.builtIn, text: text)
+        var draft = TaskDraft(limits: limits, catalog: agents.builtIn, text: request.text)
         draft.spec.autoExecute = true
         draft.spec.priority = 5
         draft.spec.createdBy = context.user
-        for member in members { draft.take(member.name, member.value) }
-        draft.requireFields(members)
+        draft.spec.title = request.defaultTitle ?? ""
+        draft.spec.taskType = request.taskType ?? ""
+        draft.agents = request.agent.map { [$0] }
+        for member in request.members { draft.take(member.name, member.value) }
+        draft.requireFields(of: request)
         draft.checkAutomation(egress)
         guard let workspace = await context.sizes.workspace(for: draft.spec.target) else {
             throw Problem(.notReady, "the workspace's file system is not responding")
@@ -71,7 +71,7 @@ struct TaskDraft {
         draft.spec.conditions = conditions
         draft.select(agents, workspace, egress, context)
         draft.choosePlan(agents)
-        draft.prepareCustomSteps(agents, parameters: members.first { $0.name == "parameters" }?.value)
+        draft.prepareCustomSteps(agents, parameters: request["parameters"])
         draft.validateInputs(agents, workspace, egress)
         guard draft.problems.isEmpty, let ranking = draft.ranking else {
             throw Problem(draft.isTooLarge ? .tooLarge : .invalid, draft.summary, fields: draft.problems)
@@ -82,7 +82,7 @@ struct TaskDraft {
         return Accepted(
             spec: draft.spec, prediction: prediction, servers: draft.servers, actions: draft.actions,
             namesSecretFile: ([draft.parameters] + draft.stepParameters.values).contains { $0["secret_file"] != nil },
-            newFeature: draft.newFeature, team: draft.team)
+            newFeature: draft.newFeature)
     }
 
     private var newFeature: String? {
@@ -107,10 +107,9 @@ struct TaskDraft {
         if !problems.contains(problem) { problems.append(problem) }
     }
 
-    private mutating func requireFields(_ members: [JSONMember]) {
-        for field in ["title", "task_type"] where !members.contains(where: { $0.name == field }) {
-            refuse(field, "is required")
-        }
+    private mutating func requireFields(of request: TaskRequest) {
+        if request["title"] == nil, request.defaultTitle == nil { refuse("title", "is required") }
+        if request["task_type"] == nil, request.taskType == nil { refuse("task_type", "is required") }
         if spec.cancelsAtDeadline, spec.deadlineMilliseconds == 0 { refuse("on_deadline", "needs deadline_seconds") }
         if spec.asksForBudget, spec.budgetMicroUsd == 0 { refuse("on_budget", "needs a budget_usd") }
         if spec.concurrencyKey.isEmpty, spec.concurrencyLimit > 0 {

@@ -108,14 +108,17 @@ package final class TaskSubmission: RequestHandler {
     }
 
     /// The checked task of a request's body, and whether it downloads a repository or a file.
-    /// - Parameter parentScope: for a child task, what the agent of its parent may use.
-    func submission(_ call: Call, parentScope: TeamScope? = nil, isTurn: Bool = false) async throws(Problem) -> (
+    func submission(_ call: Call) async throws(Problem) -> (command: SubmitTask, downloads: Bool) {
+        try await submission(of: TaskRequest(body: call.body, limits: limits), call)
+    }
+
+    func submission(of request: TaskRequest, _ call: Call) async throws(Problem) -> (
         command: SubmitTask, downloads: Bool
     ) {
-        let draft = try await draft(call, seed: .random(in: 1 ... .max), parentScope)
+        let draft = try await draft(request, call, seed: .random(in: 1 ... .max))
         var spec = draft.spec
-        if isTurn { spec.isTurn = true } else { try refuseConversationAgents(in: spec, call) }
-        spec.team = try team(draft.team, call)
+        if request.isTurn { spec.isTurn = true } else { try refuseConversationAgents(in: spec, call) }
+        spec.team = try team(of: request, call)
         spec.apiKey = call.caller.grant(in: cluster.state).apiKey
         spec.separatesConcurrency = !spec.concurrencyKey.isEmpty && cluster.state.settings.separatesTeams
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
@@ -146,9 +149,10 @@ package final class TaskSubmission: RequestHandler {
 
     /// `POST /api/v1/predict/task`
     package func predictTask(_ call: Call) async throws(Problem) -> Answer {
-        let draft = try await draft(call, seed: nil, nil)
+        let request = try TaskRequest(body: call.body, limits: limits)
+        let draft = try await draft(request, call, seed: nil)
         // A body that a submission would refuse gets no prediction either.
-        _ = try team(draft.team, call)
+        _ = try team(of: request, call)
         return .json(draft.prediction.write)
     }
 }
@@ -181,25 +185,30 @@ extension TaskSubmission {
         }
     }
 
-    private func draft(_ call: Call, seed: UInt64?, _ parentScope: TeamScope?) async throws(Problem)
-        -> TaskDraft.Accepted
+    private func team(of request: TaskRequest, _ call: Call) throws(Problem) -> String {
+        guard let decided = request.team else { return try team(request["team"], call) }
+        return try team(named: decided, current: nil, call)
+    }
+
+    private func draft(_ request: TaskRequest, _ call: Call, seed: UInt64?) async throws(Problem) -> TaskDraft.Accepted
     {
-        let first = try await draft(call, seed: seed, parentScope, uploadBytes: 0)
+        let first = try await draft(request, call, seed: seed, uploadBytes: 0)
         let bytes = try await checkInputs(of: first, call)
         // The prediction depends on the size of the uploads, which are known only now.
-        return bytes == 0 ? first : try await draft(call, seed: seed, parentScope, uploadBytes: bytes)
+        return bytes == 0 ? first : try await draft(request, call, seed: seed, uploadBytes: bytes)
     }
 
     /// An agent's workers get the task's input. So the task's team decides which agents it can have, and not all that
     /// its creator can reach.
-    private func agentScope(_ call: Call, in state: ClusterState) throws(Problem) -> TeamScope? {
+    private func agentScope(of request: TaskRequest, _ call: Call, in state: ClusterState) throws(Problem) -> TeamScope?
+    {
         guard state.settings.separatesTeams else { return nil }
-        let team = try team(JSONNode.body(call.body, limits).node["team"], call)
+        let team = try team(of: request, call)
         return TeamScope(user: call.caller.name, teams: team.isEmpty ? call.caller.teams : [team])
     }
 
     /// What is wrong with a task may be right already: an agent that was made on another node a moment ago.
-    private func draft(_ call: Call, seed: UInt64?, _ parentScope: TeamScope?, uploadBytes: UInt64)
+    private func draft(_ request: TaskRequest, _ call: Call, seed: UInt64?, uploadBytes: UInt64)
         async throws(Problem) -> TaskDraft.Accepted
     {
         func read(in state: ClusterState) async throws(Problem) -> TaskDraft.Accepted {
@@ -208,10 +217,10 @@ extension TaskSubmission {
                 conditions: TaskConditions(state, providers: router.providers),
                 learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed, uploadBytes: uploadBytes)
             return try await TaskDraft.read(
-                call.body,
+                request,
                 agents: KnownAgents(
-                    catalog, in: state, tenant: call.caller.tenant, scope: agentScope(call, in: state),
-                    parentScope: parentScope),
+                    catalog, in: state, tenant: call.caller.tenant, scope: agentScope(of: request, call, in: state),
+                    parentScope: request.parentScope),
                 selecting: context,
                 egress: egress(), limits: limits)
         }
