@@ -165,6 +165,8 @@ start_node() {
   # What clients of the cluster need to know is no business of its nodes, nor of the tools that they start.
   setsid env -u AMAS_URL -u AMAS_NODES -u AMAS_TOKEN -u AMAS_PG -u AMAS_PIDS "${redis[@]}" "${launcher[@]}" "$program" serve --config "$folder/amas.yaml" >>"$folder/log" 2>&1 </dev/null 9>&- &
   printf '%s' "$!" >"$folder/pid"
+  # The shell would report the death of the job, when the demo kills the leader.
+  disown
   await_start "$folder/pid"
   write_environment
 }
