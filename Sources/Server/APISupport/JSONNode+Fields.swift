@@ -43,6 +43,12 @@ extension JSONNode {
         return self
     }
 
+    /// The members that have one of these names, in the order of the names.
+    func members(named names: [String]) -> [JSONMember] {
+        guard case .object(let members) = value else { return [] }
+        return names.compactMap { name in members.first { $0.name == name } }
+    }
+
     /// One string, or an array of them.
     package func texts(_ field: String) throws(Problem) -> [String] {
         if case .string(let text) = value { return [text] }

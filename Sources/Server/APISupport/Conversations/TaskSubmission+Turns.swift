@@ -8,7 +8,7 @@ import SwiftProtobuf
 
 extension TaskSubmission {
     /// The fields of a task that a message may have. The conversation decides who runs a turn, and when.
-    package static let turnFields: [String] = TaskDraft.fields.filter { field in
+    static let turnFields: [String] = TaskDraft.documentedShape.names.filter { field in
         let excluded = [
             "task_type", "agents", "strategy", "plan", "selection", "depends_on", "auto_execute", "run_at", "team",
             "baseline_task_id", "baseline_file",
@@ -19,10 +19,6 @@ extension TaskSubmission {
     /// The fields that a rule or a child may set besides the value. None of them grants an upload, a secret or a URL.
     static let senderFields = [
         "public", "title", "priority", "deadline_seconds", "on_deadline", "max_attempts", "budget_usd", "tags",
-    ]
-
-    package static let busyPolicies: [String: IfBusyCode] = [
-        "queue": .queue, "reject": .reject, "interrupt": .interrupt,
     ]
 
     /// Submits the message in the body. The route has checked that the caller may use the conversation.
@@ -63,13 +59,13 @@ extension TaskSubmission {
     /// The checked task and message of a request's body.
     func turnSubmission(_ call: Call, to name: ConversationName) async throws(Problem) -> SubmitTask {
         let agent = try await conversationAgent(name.agent, call)
-        let known = ["value", "if_busy", "public"] + Self.turnFields
+        let known = TurnDraft.shape.names + Self.turnFields
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
         var request = try turnRequest(body, call)
         request.name = name
         try await require(.executeTasks, for: "a message continues a conversation", call)
         if request.ifBusyCode == .interrupt { try await require(.cancelTasks, for: "if_busy is interrupt", call) }
-        var task = TaskRequest(fields: Self.turnFields, of: body, in: call.body)
+        var task = TaskRequest(members: body.members(named: Self.turnFields), in: call.body)
         task.isTurn = true
         task.defaultTitle = "Message to \(name.agent)"
         task.taskType = agent.taskTypes.first ?? name.agent
@@ -89,19 +85,12 @@ extension TaskSubmission {
                 "value has \(value.range.count) bytes; the limit is \(ConversationLimits.messageBytes). "
                     + "Store large data elsewhere and send a reference")
         }
-        var request = TurnRequest()
-        request.message = Payload(bytes: call.body[value.range])
-        request.token = call.caller.conversationToken ?? 0
-        var fields = BodyFields(body)
-        request.isPublic = fields.flag("public") ?? false
-        try fields.check()
-        if let choice = body["if_busy"] {
-            guard let code = Self.busyPolicies[choice.stringValue ?? ""] else {
-                throw .invalid("if_busy", "must be queue, reject or interrupt")
-            }
-            request.ifBusyCode = code
-        }
-        return request
+        var draft = TurnDraft()
+        TurnDraft.shape.read(body.members(named: TurnDraft.shape.names), into: &draft)
+        guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
+        draft.request.message = Payload(bytes: call.body[value.range])
+        draft.request.token = call.caller.conversationToken ?? 0
+        return draft.request
     }
 
     package func conversationAgent(_ id: String, _ call: Call) async throws(Problem) -> AgentSpec {

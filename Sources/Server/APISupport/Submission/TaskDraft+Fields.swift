@@ -1,47 +1,76 @@
-import APICore
+package import APICore
 import AgentRuntime
 import ClusterState
-import JSON
+package import JSON
 import Orchestration
 import TextEncoding
 
-extension TaskDraft {
-    mutating func take(_ field: String, _ value: JSONNode) {
-        switch field {
-        case "title": title(value)
-        case "description": description(value)
-        case "task_type": taskType(value)
-        case "target": target(value)
-        case "parameters": taskParameters(value)
-        case "priority": priority(value)
-        case "agents": agentList(value)
-        case "strategy": strategy(value)
-        case "selection":
-            policy = value.stringValue.flatMap(Selection.Policy.init)
-            if policy == nil { refuse(field, "must be learned or table") }
-        case "secret": spec.secret = identifier(field, value)
-        case "baseline_task_id", "baseline_file": baseline(field, value)
-        case "callback_url", "callback_secret", "run_at": takeAutomation(field, value)
-        case "tags": tags(value)
-        case "plan": plan = value
-        // `TaskSubmission` reads it, because the team decides which agents the draft may have.
-        case "team": break
-        case "depends_on": dependencies(value)
-        case "auto_execute": autoExecute(value)
-        case "deadline_seconds": deadline(value)
-        case "max_attempts": attempts(value)
-        case "budget_usd": budget(value)
-        case "on_deadline":
-            spec.cancelsAtDeadline = value.stringValue == "cancel"
-            if !spec.cancelsAtDeadline, value.stringValue != "fail" { refuse(field, "must be fail or cancel") }
-        case "on_budget":
-            spec.asksForBudget = value.stringValue == "approval"
-            if !spec.asksForBudget, value.stringValue != "fail" { refuse(field, "must be fail or approval") }
-        case "concurrency_key":
-            spec.concurrencyKey = identifier(field, value, limit: Limits.version1.concurrencyKeyBytes)
-        case "concurrency_limit": spec.concurrencyLimit = UInt32(integer(field, value, 1...limits.concurrency) ?? 0)
-        default: refuse(field, "unknown field; valid fields: \(Self.fields.joined(separator: ", "))")
-        }
+extension TaskDraft: RequestDraft {
+    private static let identifierBytes = 1...64
+
+    /// The fields with the default limits, which the API's schemas document.
+    static let documentedShape = shape(within: Schemas.limits)
+
+    static func shape(within limits: APILimits) -> RequestShape<TaskDraft> {
+        RequestShape([
+            .custom("title", Schemas.text(1...limits.titleCharacters)) { $0.title($1) }
+                .adding(["pattern": "[^ \\t-\\r]"]),
+            .custom("description", Schemas.text(0...limits.descriptionCharacters)) { $0.description($1) },
+            .text("task_type", bytes: 1...limits.taskTypeBytes) { $0.spec.taskType = $1 }
+                .adding(["examples": ["code_analysis"]]),
+            .text("target", bytes: 1...limits.targetBytes) { $0.spec.target = $1 }.orNull(),
+            .custom("parameters", ["type": "object"]) { $0.taskParameters($1) }
+                .described("As declared by the agents. Where a string is expected, other JSON is passed as its text."),
+            .integer("priority", 1...10) { $0.spec.priority = UInt32($1) }.adding(["default": 5]),
+            .custom("agents", Schemas.set(of: agentID, 1...limits.planSteps)) { $0.agentList($1) },
+            .choice("strategy", ["auto": StrategyCode.auto, "parallel": .parallel, "sequential": .sequential]) {
+                $0.spec.strategyCode = $1
+            },
+            .custom("plan", planSchema(limits)) { $0.plan = $1 },
+            .custom("depends_on", Schemas.set(of: taskID, 0...limits.dependencies)) { $0.dependencies($1) },
+            .boolean("auto_execute") { $0.spec.autoExecute = $1 }.adding(["default": true]),
+            .amount("deadline_seconds", upTo: limits.deadlineSeconds) {
+                $0.spec.deadlineMilliseconds = UInt64(($1 * 1000).rounded(.up))
+            },
+            .integer("max_attempts", 1...Int(limits.maxAttempts)) { $0.spec.maxAttempts = UInt32($1) },
+            .amount("budget_usd", upTo: limits.budgetUSD) {
+                $0.spec.budgetMicroUsd = UInt64(($1 * 1_000_000).rounded(.up))
+            },
+            .choice("selection", ["learned": Selection.Policy.learned, "table": .table]) { $0.policy = $1 }
+                .documented(as: Schemas.word(Selection.Policy.allCases.map(\.rawValue))),
+            .text("secret", bytes: identifierBytes) { $0.spec.secret = $1 },
+            .text("baseline_task_id", bytes: identifierBytes) { $0.baseline("baseline_task_id", $1) },
+            .text("callback_url", bytes: 1...limits.targetBytes) { $0.spec.automation.callbackURL = $1 },
+            .text("callback_secret", bytes: identifierBytes) { $0.spec.automation.callbackSecret = $1 },
+            .custom("run_at", Schemas.time) { $0.startTime($1) },
+            .text("concurrency_key", bytes: 1...Limits.version1.concurrencyKeyBytes) { $0.spec.concurrencyKey = $1 },
+            .integer("concurrency_limit", 1...Int(limits.concurrency)) { $0.spec.concurrencyLimit = UInt32($1) },
+            // `TaskSubmission` reads the team, because that decides which agents the draft may have.
+            .custom("team", Schemas.newTeam) { _, _ in },
+            .choice("on_budget", ["fail": false, "approval": true]) { $0.spec.asksForBudget = $1 }
+                .described("With approval, a step whose model call budget_usd does not cover waits for a person."),
+            .choice("on_deadline", ["fail": false, "cancel": true]) { $0.spec.cancelsAtDeadline = $1 }
+                .described("With cancel, the deadline cancels the task, so that its agents can compensate."),
+            .custom("tags", Schemas.set(of: tag, 0...TaskTags.maximumCount)) { $0.tags($1) },
+            .text("baseline_file", bytes: identifierBytes) { $0.baseline("baseline_file", $1) },
+        ])
+    }
+
+    private static let agentID: JSONValue = ["type": "string", "examples": ["code_analysis"]]
+    private static let taskID = Schemas.text(matching: "^[!-~]{1,64}$", example: "task_01mag7kdq5f2c0a8")
+    private static let tag = Schemas.text(matching: "^\(TaskTags.pattern)$", example: "customer:42")
+
+    private static func planSchema(_ limits: APILimits) -> JSONValue {
+        let stepID = Schemas.text(1...limits.stepIDBytes)
+        let step = Schemas.object(
+            [
+                "id": stepID, "agent": agentID, "needs": Schemas.set(of: stepID, 0...limits.planSteps),
+                "parameters": ["type": "object"], "requires_approval": Schemas.boolean,
+            ], required: ["id", "agent"], isClosed: true)
+        let steps: JSONValue = [
+            "type": "array", "minItems": 1, "maxItems": .integer(Int64(limits.planSteps)), "items": step,
+        ]
+        return Schemas.object(["steps": steps], required: ["steps"], isClosed: true)
     }
 
     // MARK: Types
@@ -51,23 +80,6 @@ extension TaskDraft {
             refuse(field, "must be a string, not \(value.typeName)")
             return nil
         }
-        return text
-    }
-
-    /// The spec holds either kind of baseline in one field, because no task's ID starts with `upload:`.
-    private mutating func baseline(_ field: String, _ value: JSONNode) {
-        if !spec.baselineTaskID.isEmpty { refuse(field, "give either baseline_task_id or baseline_file") }
-        spec.baselineTaskID = identifier(field, value)
-        let upload = RemoteInput.uploadID(in: spec.baselineTaskID)
-        guard (upload != nil) == (field == "baseline_file") else {
-            return refuse(field, upload == nil ? "must be upload:ID" : "must be a task's ID; a file is baseline_file")
-        }
-        if let upload { spec.uploads.append(upload) }
-    }
-
-    private mutating func identifier(_ field: String, _ value: JSONNode, limit: Int = 64) -> String {
-        guard let text = string(field, value) else { return "" }
-        if !(1...limit).contains(text.utf8.count) { refuse(field, "must be 1 to \(limit) bytes long") }
         return text
     }
 
@@ -92,30 +104,6 @@ extension TaskDraft {
         return texts
     }
 
-    private mutating func integer(_ field: String, _ value: JSONNode, _ range: ClosedRange<Int64>) -> Int64? {
-        guard let number = value.integerValue, range.contains(number) else {
-            refuse(field, "must be a whole number from \(range.lowerBound) to \(range.upperBound)")
-            return nil
-        }
-        return number
-    }
-
-    private mutating func number(_ field: String, _ value: JSONNode, above minimum: Double, to maximum: Double)
-        -> Double?
-    {
-        let number: Double?
-        switch value.value {
-        case .integer(let whole): number = Double(whole)
-        case .number(let fraction): number = fraction
-        case .null, .bool, .string, .array, .object: number = nil
-        }
-        guard let number, number > minimum, number <= maximum else {
-            refuse(field, "must be a number above \(Int(minimum)) and at most \(Int(maximum))")
-            return nil
-        }
-        return number
-    }
-
     // MARK: Fields
 
     private mutating func title(_ value: JSONNode) {
@@ -134,21 +122,15 @@ extension TaskDraft {
         spec.description_p = text
     }
 
-    private mutating func taskType(_ value: JSONNode) {
-        guard let text = string("task_type", value) else { return }
-        guard (1...limits.taskTypeBytes).contains(text.utf8.count) else {
-            return refuse("task_type", "must be 1 to \(limits.taskTypeBytes) bytes long")
+    /// The spec holds either kind of baseline in one field, because no task's ID starts with `upload:`.
+    private mutating func baseline(_ field: String, _ reference: String) {
+        if !spec.baselineTaskID.isEmpty { refuse(field, "give either baseline_task_id or baseline_file") }
+        spec.baselineTaskID = reference
+        let upload = RemoteInput.uploadID(in: reference)
+        guard (upload != nil) == (field == "baseline_file") else {
+            return refuse(field, upload == nil ? "must be upload:ID" : "must be a task's ID; a file is baseline_file")
         }
-        spec.taskType = text
-    }
-
-    private mutating func target(_ value: JSONNode) {
-        if case .null = value.value { return }
-        guard let text = string("target", value) else { return }
-        guard (1...limits.targetBytes).contains(text.utf8.count) else {
-            return refuse("target", "must be 1 to \(limits.targetBytes) bytes long")
-        }
-        spec.target = text
+        if let upload { spec.uploads.append(upload) }
     }
 
     private mutating func tags(_ value: JSONNode) {
@@ -159,23 +141,10 @@ extension TaskDraft {
         spec.tags = tags
     }
 
-    private mutating func priority(_ value: JSONNode) {
-        if let number = integer("priority", value, 1...10) { spec.priority = UInt32(number) }
-    }
-
     private mutating func agentList(_ value: JSONNode) {
         guard let ids = strings("agents", value, limit: limits.planSteps) else { return }
         guard !ids.isEmpty else { return refuse("agents", "must name at least one agent, or be omitted") }
         agents = ids.map { AgentID(rawValue: $0) }
-    }
-
-    private mutating func strategy(_ value: JSONNode) {
-        switch value.stringValue {
-        case "auto": spec.strategyCode = .auto
-        case "parallel": spec.strategyCode = .parallel
-        case "sequential": spec.strategyCode = .sequential
-        default: refuse("strategy", "must be auto, parallel or sequential")
-        }
     }
 
     private mutating func dependencies(_ value: JSONNode) {
@@ -185,25 +154,18 @@ extension TaskDraft {
         }
         spec.dependsOn = ids
     }
+}
 
-    private mutating func autoExecute(_ value: JSONNode) {
-        guard case .bool(let flag) = value.value else {
-            return refuse("auto_execute", "must be a boolean, not \(value.typeName)")
-        }
-        spec.autoExecute = flag
-    }
-
-    private mutating func deadline(_ value: JSONNode) {
-        guard let seconds = number("deadline_seconds", value, above: 0, to: limits.deadlineSeconds) else { return }
-        spec.deadlineMilliseconds = UInt64((seconds * 1000).rounded(.up))
-    }
-
-    private mutating func attempts(_ value: JSONNode) {
-        if let number = integer("max_attempts", value, 1...limits.maxAttempts) { spec.maxAttempts = UInt32(number) }
-    }
-
-    private mutating func budget(_ value: JSONNode) {
-        guard let dollars = number("budget_usd", value, above: 0, to: limits.budgetUSD) else { return }
-        spec.budgetMicroUsd = UInt64((dollars * 1_000_000).rounded(.up))
-    }
+extension Schemas {
+    package static let newTask = object(
+        TaskDraft.documentedShape.properties, required: ["title", "task_type"], isClosed: true,
+        others: [
+            "examples": [["title": "A first look", "task_type": "code_analysis", "target": "."]],
+            "dependentRequired": ["concurrency_limit": ["concurrency_key"]],
+            // A plan already names the agents and their order.
+            "dependentSchemas": [
+                "plan": ["properties": ["agents": false, "selection": false, "strategy": ["const": "auto"]]],
+                "agents": ["properties": ["selection": false]],
+            ],
+        ])
 }

@@ -11,7 +11,7 @@ import Telemetry
 
 /// A client's task while it is read: what is right becomes the specification, what is wrong is listed, all of it.
 ///
-/// `TaskDraft+Fields` reads the fields one by one, `TaskDraft+Parameters` what agents are given, `TaskDraft+Plan` the steps.
+/// `TaskDraft+Fields` declares the fields, `TaskDraft+Parameters` what agents are given, `TaskDraft+Plan` the steps.
 struct TaskDraft {
     let limits: APILimits
     /// Whose parameters have types. Agents that clients have made take those of the agents whose tools they have.
@@ -28,13 +28,6 @@ struct TaskDraft {
     var actions: [ActionCall] = []
     var parameters: [String: JSONValue] = [:]
 
-    static let fields = [
-        "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
-        "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection", "secret",
-        "baseline_task_id", "callback_url", "callback_secret", "run_at", "concurrency_key", "concurrency_limit", "team",
-        "on_budget", "on_deadline", "tags", "baseline_file",
-    ]
-
     struct Accepted {
         var spec: TaskSpec
         var prediction: Prediction
@@ -48,8 +41,8 @@ struct TaskDraft {
 
     /// Reads and checks a request.
     static func read(
-        _ request: TaskRequest, agents: KnownAgents, selecting context: SelectionContext, egress: EgressPolicy,
-        limits: APILimits
+        _ request: TaskRequest, as shape: RequestShape<TaskDraft>, agents: KnownAgents,
+        selecting context: SelectionContext, egress: EgressPolicy, limits: APILimits
     ) async throws(Problem) -> Accepted {
         var draft = TaskDraft(limits: limits, catalog: agents.builtIn, text: request.text)
         draft.spec.autoExecute = true
@@ -58,7 +51,7 @@ struct TaskDraft {
         draft.spec.title = request.defaultTitle ?? ""
         draft.spec.taskType = request.taskType ?? ""
         draft.agents = request.agent.map { [$0] }
-        for member in request.members { draft.take(member.name, member.value) }
+        shape.read(request.members, into: &draft)
         draft.requireFields(of: request)
         draft.checkAutomation(egress)
         guard let workspace = await context.sizes.workspace(for: draft.spec.target) else {
@@ -112,7 +105,7 @@ struct TaskDraft {
         if request["task_type"] == nil, request.taskType == nil { refuse("task_type", "is required") }
         if spec.cancelsAtDeadline, spec.deadlineMilliseconds == 0 { refuse("on_deadline", "needs deadline_seconds") }
         if spec.asksForBudget, spec.budgetMicroUsd == 0 { refuse("on_budget", "needs a budget_usd") }
-        if spec.concurrencyKey.isEmpty, spec.concurrencyLimit > 0 {
+        if request["concurrency_key"] == nil, spec.concurrencyLimit > 0 {
             refuse("concurrency_limit", "needs a concurrency_key")
         }
         if !spec.concurrencyKey.isEmpty { spec.concurrencyLimit = max(1, spec.concurrencyLimit) }

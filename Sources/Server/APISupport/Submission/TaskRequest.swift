@@ -26,11 +26,9 @@ struct TaskRequest {
         members = try JSONNode.body(body, limits).members
     }
 
-    /// Takes these fields of an object that was read from `text`.
-    init(fields: [String], of object: JSONNode, in text: [UInt8]) {
+    init(members: [JSONMember], in text: [UInt8]) {
         self.text = text
-        let all = if case .object(let members) = object.value { members } else { [JSONMember]() }
-        members = fields.compactMap { field in all.first { $0.name == field } }
+        self.members = members
     }
 
     subscript(field: String) -> JSONNode? { members.first { $0.name == field }?.value }

@@ -14,24 +14,12 @@ extension TaskDraft {
     /// Five years.
     private static let longestWaitMicroseconds: Int64 = 5 * 366 * 86_400_000_000
 
-    mutating func takeAutomation(_ field: String, _ value: JSONNode) {
-        guard let text = string(field, value) else { return }
-        if field == "run_at" {
-            guard let time = WallTime(rfc3339: text)?.microsecondsSince1970,
-                time < WallTime.system().microsecondsSince1970 + Self.longestWaitMicroseconds
-            else { return refuse(field, "must be an RFC 3339 time within five years, such as 2030-01-02T03:04:05Z") }
-            spec.automation.runAtWall = UInt64(max(1, time))
-        } else {
-            let limit = field == "callback_url" ? limits.targetBytes : 64
-            guard (1...limit).contains(text.utf8.count) else {
-                return refuse(field, "must be 1 to \(limit) bytes long")
-            }
-            if field == "callback_url" {
-                spec.automation.callbackURL = text
-            } else {
-                spec.automation.callbackSecret = text
-            }
-        }
+    mutating func startTime(_ value: JSONNode) {
+        guard let text = string("run_at", value) else { return }
+        guard let time = WallTime(rfc3339: text)?.microsecondsSince1970,
+            time < WallTime.system().microsecondsSince1970 + Self.longestWaitMicroseconds
+        else { return refuse("run_at", "must be an RFC 3339 time within five years, such as 2030-01-02T03:04:05Z") }
+        spec.automation.runAtWall = UInt64(max(1, time))
     }
 
     mutating func checkAutomation(_ egress: EgressPolicy) {

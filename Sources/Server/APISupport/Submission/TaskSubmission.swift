@@ -22,6 +22,7 @@ package final class TaskSubmission: RequestHandler {
     let allowsSecretFiles: Bool
     private let commands: TaskCommands
     let catalog: AgentCatalog
+    private let shape: RequestShape<TaskDraft>
     private let learner: Learner
     private let sizes: TargetSizes
     private let router: ProviderRouter
@@ -36,6 +37,7 @@ package final class TaskSubmission: RequestHandler {
         allowsSecretFiles = services.allowsSecretFiles
         self.commands = commands
         catalog = services.catalog
+        shape = TaskDraft.shape(within: commands.limits)
         learner = services.learner
         self.sizes = sizes
         router = services.router
@@ -217,7 +219,7 @@ extension TaskSubmission {
                 conditions: TaskConditions(state, providers: router.providers),
                 learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed, uploadBytes: uploadBytes)
             return try await TaskDraft.read(
-                request,
+                request, as: shape,
                 agents: KnownAgents(
                     catalog, in: state, tenant: call.caller.tenant, scope: agentScope(of: request, call, in: state),
                     parentScope: request.parentScope),

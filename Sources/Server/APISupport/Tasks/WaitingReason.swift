@@ -1,3 +1,4 @@
+package import APICore
 package import ClusterState
 import JSON
 import Telemetry
@@ -131,12 +132,15 @@ package struct WaitingReason: Equatable {
 extension JSONWriter {
     package mutating func waiting(_ reason: WaitingReason?) {
         name("waiting")
-        guard let reason else { return null() }
-        object { json in
-            json.field("reason", reason.kind.rawValue)
-            json.field("message", reason.message)
-            json.field("task_ids", strings: reason.taskIDs)
-            json.field("until", reason.until?.rfc3339)
-        }
+        if let reason { WaitingReason.shape.write(reason, to: &self) } else { null() }
     }
+}
+
+extension WaitingReason {
+    package static let shape = ResponseShape<Self>([
+        .string("reason") { $0.kind.rawValue }.documented(as: Schemas.word(Kind.allCases.map(\.rawValue))),
+        .string("message") { $0.message },
+        .strings("task_ids") { $0.taskIDs },
+        .nullableTime("until") { $0.until },
+    ])
 }

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import AgentRuntime
 import ClusterState
 import JSON
@@ -6,7 +7,7 @@ import MCP
 import Workers
 
 /// A client's agent while it is read: what is right becomes the specification, what is wrong is listed, all of it.
-struct AgentDraft {
+struct AgentDraft: RequestDraft {
     let limits: APILimits
     let catalog: AgentCatalog
     /// Models that can be named; nil where no provider is configured, and any may come.
@@ -17,19 +18,14 @@ struct AgentDraft {
     private(set) var spec: AgentSpec
     private(set) var problems: [FieldProblem] = []
 
-    static let fields =
-        [
-            "agent_id", "name", "description", "prompt", "tools", "task_types", "model", "queue", "max_turns", "team",
-            "shared",
-        ] + workerFields
     private static let workerFields = [
         "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation", "idle_seconds", "record_days",
     ]
 
     /// - Parameter known: what the agent is now; empty for a new one. Only the fields that the body has are changed.
     init(
-        _ body: JSONNode, over known: AgentSpec, catalog: AgentCatalog, models: [String]?, mcpServers: [MCPServer],
-        limits: APILimits
+        _ body: JSONNode, as shape: RequestShape<AgentDraft>, over known: AgentSpec, catalog: AgentCatalog,
+        models: [String]?, mcpServers: [MCPServer], limits: APILimits
     ) {
         self.limits = limits
         self.catalog = catalog
@@ -37,7 +33,7 @@ struct AgentDraft {
         self.mcpServers = mcpServers
         spec = known
         guard case .object(let members) = body.value else { return }
-        for member in members { take(member.name, member.value) }
+        shape.read(members, into: &self)
         let isOfWorkers = !spec.queue.isEmpty || problems.contains { $0.field == "queue" }
         if isOfWorkers, body["tools"] == nil { (spec.tools, spec.mcpTools) = ([], []) }
         let hasTools = !(spec.tools + spec.mcpTools).isEmpty
@@ -72,71 +68,72 @@ struct AgentDraft {
         }
     }
 
-    private mutating func take(_ field: String, _ value: JSONNode) {
-        switch field {
-        case "agent_id": id = text(field, value, 1...limits.agentIDBytes)
-        case "name": spec.name = text(field, value, 1...limits.agentNameBytes) ?? ""
-        case "description": spec.description_p = text(field, value, 0...limits.agentDescriptionBytes) ?? ""
-        case "prompt": spec.prompt = text(field, value, 1...limits.agentPromptBytes) ?? ""
-        case "tools":
-            let names = texts(field, value, limit: limits.agentTools)
-            (spec.tools, spec.mcpTools) = (names.filter { !$0.contains("/") }, names.filter { $0.contains("/") })
-            for name in spec.mcpTools { checkMCPTool(name) }
-            let unknown = spec.tools.filter {
-                catalog.tool(ToolName(rawValue: $0)) == nil && FileTool(rawValue: $0) == nil
-            }
-            if !unknown.isEmpty {
-                let known = (catalog.tools.map(\.name.rawValue) + FileTool.allCases.map(\.rawValue)).joined(
-                    separator: ", ")
-                refuse(field, "unknown tool \(unknown.joined(separator: ", ")); available tools: \(known)")
-            }
-        case "queue":
-            spec.queue = value.isNull ? "" : value.stringValue ?? "?"
-            if !value.isNull, !QueueName.isValid(spec.queue) { refuse(field, "must be \(QueueName.expectation)") }
-        case "team": break
-        case "shared", "replay_model_calls":
-            guard case .bool(let flag) = value.value else {
-                return refuse(field, "must be a boolean, not \(value.typeName)")
-            }
-            if field == "shared" { spec.isShared = flag } else { spec.replayModelCalls = flag }
-        case "cancel_grace_seconds":
-            let longest = Int64(Limits.version1.cancelGraceSeconds)
-            guard let seconds = value.integerValue, (0...longest).contains(seconds) else {
-                return refuse(field, "must be a whole number from 0 to \(longest)")
-            }
-            spec.cancelGraceSeconds = UInt32(seconds)
-        case "record_days":
-            guard let days = value.integerValue, (0...Int64(BacktestLimits.recordDays)).contains(days) else {
-                return refuse(field, "must be a whole number from 0 to \(BacktestLimits.recordDays)")
-            }
-            spec.recordDays = UInt32(days)
-        case "conversation":
-            guard case .bool(let flag) = value.value else {
-                return refuse(field, "must be a boolean, not \(value.typeName)")
-            }
-            spec.isConversation = flag
-        case "idle_seconds":
-            let longest = Int64(ConversationLimits.idleSeconds)
-            guard let seconds = value.integerValue, (0...longest).contains(seconds) else {
-                return refuse(field, "must be a whole number from 0 to \(longest)")
-            }
-            spec.idleSeconds = UInt32(seconds)
-        case "child_task_types":
-            spec.childTaskTypes =
-                JSONValue(value) == [] ? [] : taskTypes(field, value, limit: Limits.version1.childTaskTypes)
-        case "max_turns":
-            guard let turns = value.integerValue, (2...limits.agentTurns).contains(turns) else {
-                return refuse(field, "must be a whole number from 2 to \(limits.agentTurns)")
-            }
-            spec.maxTurns = UInt32(turns)
-        case "task_types":
-            spec.taskTypes = taskTypes(field, value, limit: limits.agentTaskTypes)
-        case "model":
-            spec.model = text(field, value, 0...limits.agentNameBytes) ?? ""
-            if let models, !spec.model.isEmpty, !models.contains(spec.model) {
-                refuse(field, "unknown model; available models: \(models.joined(separator: ", "))")
-            }
-        default: refuse(field, "unknown field; valid fields: \(Self.fields.joined(separator: ", "))")
+    static func shape(within limits: APILimits) -> RequestShape<AgentDraft> {
+        let taskType = Schemas.text(matching: "^[a-z0-9_]{1,\(limits.taskTypeBytes)}$", example: "code_review")
+        let tool: JSONValue = ["type": "string", "minLength": 1, "examples": ["functions"]]
+        let queue = Schemas.text(matching: "^\(QueueName.pattern)$", example: "billing")
+        let childTypes = Limits.version1.childTaskTypes
+        return RequestShape([
+            .text("agent_id", bytes: 1...limits.agentIDBytes) { $0.id = $1 }
+                .adding(["pattern": "^[a-z0-9_]+$"])
+                .described("Default: derived from the name."),
+            .text("name", bytes: 1...limits.agentNameBytes) { $0.spec.name = $1 },
+            .text("description", bytes: 0...limits.agentDescriptionBytes) { $0.spec.description_p = $1 },
+            .text("prompt", bytes: 1...limits.agentPromptBytes) { $0.spec.prompt = $1 }
+                .described("Instructions for the agent's model."),
+            .custom("tools", Schemas.set(of: tool, 1...limits.agentTools)) { $0.tools($1) }
+                .described("Tools of existing agents, in execution order, and MCP tools as SERVER/TOOL or SERVER/*."),
+            .custom("task_types", Schemas.set(of: taskType, 1...limits.agentTaskTypes)) {
+                $0.spec.taskTypes = $0.taskTypes("task_types", $1, limit: limits.agentTaskTypes)
+            },
+            .text("model", bytes: 0...limits.agentNameBytes) { $0.model($1) }
+                .documented(as: ["type": "string", "maxLength": .integer(Int64(limits.agentNameBytes))])
+                .described("Preferred model, as listed by GET /v1/models."),
+            .custom("queue", Schemas.nullable(queue)) { $0.queue($1) }
+                .described(
+                    "Workers of this queue run the agent. It then has no tools, and its default task type is its ID."),
+            .integer("max_turns", 2...Int(limits.agentTurns)) { $0.spec.maxTurns = UInt32($1) }
+                .described("Model turns of an agent with MCP tools. Default: 25."),
+            // `AgentRoutes` reads the team, because the check needs the caller.
+            .custom("team", Schemas.newTeam) { _, _ in },
+            .boolean("shared") { $0.spec.isShared = $1 }
+                .described("All teams may see it and give it tasks. Only an administrator sets this."),
+            .custom("child_task_types", Schemas.set(of: taskType, 0...childTypes)) {
+                $0.spec.childTaskTypes =
+                    JSONValue($1) == [] ? [] : $0.taskTypes("child_task_types", $1, limit: childTypes)
+            },
+            .integer("cancel_grace_seconds", 0...Int(Limits.version1.cancelGraceSeconds)) {
+                $0.spec.cancelGraceSeconds = UInt32($1)
+            },
+            .boolean("replay_model_calls") { $0.spec.replayModelCalls = $1 }
+                .described("Model calls that a worker makes with its lease are checkpoints."),
+            .boolean("conversation") { $0.spec.isConversation = $1 }
+                .described("The agent runs only the turns of conversations."),
+            .integer("idle_seconds", 0...Int(ConversationLimits.idleSeconds)) { $0.spec.idleSeconds = UInt32($1) },
+            .integer("record_days", 0...Int(BacktestLimits.recordDays)) { $0.spec.recordDays = UInt32($1) },
+        ])
+    }
+
+    private mutating func tools(_ value: JSONNode) {
+        let names = texts("tools", value, limit: limits.agentTools)
+        spec.tools = names.filter { !$0.contains("/") }
+        spec.mcpTools = names.filter { $0.contains("/") }
+        for name in spec.mcpTools { checkMCPTool(name) }
+        let unknown = spec.tools.filter { catalog.tool(ToolName(rawValue: $0)) == nil && FileTool(rawValue: $0) == nil }
+        guard !unknown.isEmpty else { return }
+        let known = (catalog.tools.map(\.name.rawValue) + FileTool.allCases.map(\.rawValue)).joined(separator: ", ")
+        refuse("tools", "unknown tool \(unknown.joined(separator: ", ")); available tools: \(known)")
+    }
+
+    private mutating func queue(_ value: JSONNode) {
+        spec.queue = value.isNull ? "" : value.stringValue ?? "?"
+        if !value.isNull, !QueueName.isValid(spec.queue) { refuse("queue", "must be \(QueueName.expectation)") }
+    }
+
+    private mutating func model(_ name: String) {
+        spec.model = name
+        if let models, !name.isEmpty, !models.contains(name) {
+            refuse("model", "unknown model; available models: \(models.joined(separator: ", "))")
         }
     }
 
@@ -162,18 +159,6 @@ struct AgentDraft {
                 "tools", "unknown tool \(name); \(server.name) has: \(server.tools.map(\.name).joined(separator: ", "))"
             )
         }
-    }
-
-    private mutating func text(_ field: String, _ value: JSONNode, _ size: ClosedRange<Int>) -> String? {
-        guard let text = value.stringValue else {
-            refuse(field, "must be a string, not \(value.typeName)")
-            return nil
-        }
-        guard size.contains(text.utf8.count) else {
-            refuse(field, "must be \(size.lowerBound) to \(size.upperBound) bytes long")
-            return nil
-        }
-        return text
     }
 
     private mutating func texts(_ field: String, _ value: JSONNode, limit: Int) -> [String] {

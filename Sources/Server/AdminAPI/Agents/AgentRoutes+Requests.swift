@@ -27,8 +27,8 @@ extension AgentRoutes {
         page.elements = try await readable(page.elements, by: .readAgents, call) { ($0.id, nil) }[...]
         return page.answer("agents", from: state, to: call) { json, agent in
             switch agent {
-            case .builtIn(let agent): json.object { agent.write(to: &$0, view: nil) }
-            case .made(let view): json.object { declaration(view).write(to: &$0, view: view) }
+            case .builtIn(let agent): AgentResponse.shape.write(AgentResponse(agent: agent), to: &json)
+            case .made(let view): AgentResponse.shape.write(AgentResponse(agent: declaration(view), stored: view.record), to: &json)
             }
         }
     }
@@ -39,10 +39,8 @@ extension AgentRoutes {
         _ = try call.consistency()
         if let agent = catalog.agent(AgentID(rawValue: id)) {
             let figures = await database.figures(ofAgent: id, call)
-            var answer = Answer.json { json in
-                agent.write(to: &json, view: nil)
-                Self.writeFigures(figures, to: &json)
-            }
+            let response = AgentResponse(agent: agent, statistics: .init(figures: figures))
+            var answer = Answer.json { AgentResponse.shape.writeFields(of: response, to: &$0) }
             // It changes with the release. What its runs come to is no version of it.
             answer.headers[.eTag] = "\"\(version)\""
             return answer
@@ -53,14 +51,14 @@ extension AgentRoutes {
             throw refusal(.unknownAgent)
         }
         let figures = await database.figures(ofAgent: id, call)
-        return try answer(id, call, in: state) { Self.writeFigures(figures, to: &$0) }
+        return try answer(id, call, in: state, statistics: .init(figures: figures))
     }
 
     /// `POST /api/v1/agents`
     func createAgent(_ call: Call) async throws(Problem) -> Answer {
         var draft = AgentDraft(
-            try object(call.body, fields: AgentDraft.fields), over: AgentSpec(), catalog: catalog, models: agentModels,
-            mcpServers: try await mcpServers(for: call), limits: limits)
+            try object(call.body, fields: shape.names), as: shape, over: AgentSpec(), catalog: catalog,
+            models: agentModels, mcpServers: try await mcpServers(for: call), limits: limits)
         let id = draft.chosenID
         if !id.utf8.allSatisfy({ $0.isOfAgentID }) || !(1...limits.agentIDBytes).contains(id.utf8.count) {
             draft.refuse("agent_id", "must be 1 to \(limits.agentIDBytes) characters of a-z, 0-9 and _")
@@ -77,10 +75,10 @@ extension AgentRoutes {
     /// `PATCH /api/v1/agents/{agent_id}`: the fields that the body has.
     func changeAgent(_ call: Call) async throws(Problem) -> Answer {
         let (id, known) = try await made(call)
-        let fields = AgentDraft.fields.filter { $0 != "agent_id" }
+        let fields = shape.names.filter { $0 != "agent_id" }
         let draft = AgentDraft(
-            try object(call.body, fields: fields), over: known.record.spec, catalog: catalog, models: agentModels,
-            mcpServers: try await mcpServers(for: call), limits: limits)
+            try object(call.body, fields: fields), as: shape, over: known.record.spec, catalog: catalog,
+            models: agentModels, mcpServers: try await mcpServers(for: call), limits: limits)
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
         return try await define(
             id, owned(draft.spec, replacing: known.record.spec, call), observed: known.record.revision, call)
@@ -209,15 +207,8 @@ extension AgentRoutes {
             ])
     }
 
-    private static func writeFigures(_ figures: RunFigures?, to json: inout JSONWriter) {
-        json.name("figures")
-        guard let figures else { return json.null() }
-        json.object { figures.writeTotals(to: &$0, statuses: RunFigures.executionStatuses) }
-    }
-
-    /// - Parameter rest: what is said beside the agent itself.
     private func answer(
-        _ id: String, _ call: Call, in state: ClusterState, _ rest: (inout JSONWriter) -> Void = { _ in }
+        _ id: String, _ call: Call, in state: ClusterState, statistics: AgentResponse.Statistics? = nil
     ) throws(Problem) -> Answer {
         guard let view = state.agent(tenant: call.caller.tenant, id: id) else { throw refusal(.unknownAgent) }
         guard view.record.isUsable(in: call.caller.scope) else {
@@ -226,10 +217,8 @@ extension AgentRoutes {
         let agent = declaration(view)
         let precedence = KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: call.caller.scope)
             .precedence(over: agent)
-        var answer = Answer.json { json in
-            agent.write(to: &json, view: view, precedence: precedence)
-            rest(&json)
-        }
+        let response = AgentResponse(agent: agent, stored: view.record, precedence: precedence, statistics: statistics)
+        var answer = Answer.json { AgentResponse.shape.writeFields(of: response, to: &$0) }
         answer.headers[.eTag] = view.entityTag
         answer.headers[.amasIndex] = state.revision.position
         return answer

@@ -13,6 +13,7 @@ package struct AgentRoutes: RouteGroup, RequestHandler {
     let router: ProviderRouter
     let mcp: MCPServers?
     let database: HistoryReader
+    let shape: RequestShape<AgentDraft>
 
     package init(
         _ context: APIContext, catalog: AgentCatalog, router: ProviderRouter, mcp: MCPServers?, database: HistoryReader
@@ -22,6 +23,7 @@ package struct AgentRoutes: RouteGroup, RequestHandler {
         self.router = router
         self.mcp = mcp
         self.database = database
+        shape = AgentDraft.shape(within: context.configuration.limits)
     }
 
     package var schemas: [NamedSchema] { Schemas.agents }

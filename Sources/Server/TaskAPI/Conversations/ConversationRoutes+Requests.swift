@@ -26,10 +26,8 @@ extension ConversationRoutes {
     func readConversation(_ call: Call) async throws(Problem) -> Answer {
         let conversation = try await findReadable(call)
         let value = try await conversation.state.bytes(of: conversation.record.state)
-        return .json { json in
-            conversation.writeSummary(to: &json)
-            json.field("state", raw: value.isEmpty ? nil : privacy.redacted(json: value))
-        }
+        let response = ConversationResponse(conversation, state: value.isEmpty ? nil : privacy.redacted(json: value))
+        return .json { ConversationResponse.shape.writeFields(of: response, to: &$0) }
     }
 
     func readHistory(_ call: Call) async throws(Problem) -> Answer {
@@ -57,24 +55,16 @@ extension ConversationRoutes {
     }
 
     private func page(of turns: [TurnRecord], in state: ClusterState) async throws(Problem) -> Answer {
-        var shown: [(turn: TurnRecord, message: [UInt8])] = []
+        var shown: [TurnResponse] = []
         var bytes = 0
         for turn in turns where bytes < Self.turnPageBytes {
             let message = try await state.bytes(of: turn.message)
-            shown.append((turn, privacy.redacted(json: message)))
+            shown.append(TurnResponse(turn: turn, message: privacy.redacted(json: message)))
             bytes += message.count
         }
         return .json { json in
             json.name("turns")
-            json.array(of: shown) { json, element in
-                json.object { json in
-                    json.field("number", element.turn.number)
-                    json.field("task_id", element.turn.taskID)
-                    json.field("sender", element.turn.sender)
-                    json.field("message", raw: element.message)
-                    json.field("created_at", WallTime(unsigned: element.turn.createdWall).rfc3339)
-                }
-            }
+            json.array(of: shown) { TurnResponse.shape.write($1, to: &$0) }
         }
     }
 
@@ -146,7 +136,7 @@ extension ConversationRoutes {
         let next: String? = page.next?.cursor
         var answer = Answer.json { json in
             json.name("conversations")
-            json.array(of: shown) { json, conversation in json.object { conversation.writeSummary(to: &$0) } }
+            json.array(of: shown) { ConversationResponse.summary.write(ConversationResponse($1), to: &$0) }
             json.field("unreadable", page.unreadable)
             json.field("next_cursor", next)
         }
@@ -192,26 +182,5 @@ extension ConversationRoutes {
         }
         try await submission.requireAccess(to: name, for: permissions, call)
         return name
-    }
-}
-
-extension FoundConversation {
-    fileprivate func writeSummary(to json: inout JSONWriter) {
-        record.writeSummary(to: &json)
-        json.field("state_lost", isLost)
-    }
-}
-
-extension ConversationRecord {
-    fileprivate func writeSummary(to json: inout JSONWriter) {
-        json.field("agent", name.agent)
-        json.field("key", name.key)
-        json.field("user", name.user.isEmpty ? nil : name.user)
-        json.field("team", name.team.isEmpty ? nil : name.team)
-        json.field("turns", lastTurn)
-        json.field("queued_turns", openTurnCount)
-        json.field("history_length", historyLength)
-        json.field("created_at", WallTime(unsigned: createdWall).rfc3339)
-        json.field("updated_at", WallTime(unsigned: updatedWall).rfc3339)
     }
 }

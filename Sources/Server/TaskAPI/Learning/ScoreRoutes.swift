@@ -73,7 +73,7 @@ package struct ScoreRoutes: RouteGroup, RequestHandler {
 
     private static func write(_ task: StoredTask, _ scores: [FeedbackRecord], to json: inout JSONWriter) {
         json.name("task")
-        task.write(to: &json)
+        TaskResponse(task).write(to: &json)
         json.scoreList(scores)
     }
 }

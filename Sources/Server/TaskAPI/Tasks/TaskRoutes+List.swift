@@ -40,10 +40,10 @@ extension TaskRoutes {
                     json.name("tasks")
                     json.array(of: listing.tasks) { json, task in
                         let view = task.status.isTerminal ? nil : state.task(task.key)
-                        task.write(to: &json) { json in
-                            json.waiting(view.flatMap { WaitingReason($0, in: state, now: now, workers: workers) })
-                            if let title = parents[task.execution.parentID ?? ""] { json.field("parent_title", title) }
-                        }
+                        let details = TaskResponse.ListDetails(
+                            waiting: view.flatMap { WaitingReason($0, in: state, now: now, workers: workers) },
+                            parentTitle: parents[task.execution.parentID ?? ""])
+                        TaskResponse(task, listed: details).write(to: &json)
                     }
                     json.field("total", listing.total)
                     json.field("next_cursor", listing.next?.text)
