@@ -79,6 +79,8 @@ def test_a_log_that_has_grown_past_the_database_waits_for_the_operator(own_clust
     for path, body in ("/tasks", {"title": "t", "task_type": agent.name}), ("/work/claim", claim):
         refusal = agent.send("POST", path, body)
         assert refusal.status == 503 and REMEDY in refusal.text
+    outdated = agent.send("GET", chat.path)
+    assert outdated.status == 503 and REMEDY in outdated.text
     plan = json.loads(command(cluster, "cluster", "accept-rollback", "--dry-run", "-o", "json"))
     assert (plan["generation"], plan["finished_tasks"]) == (2, 1)
     assert {change["resource"] for change in plan["undone"]} == {f"agent/{removed.name}"}

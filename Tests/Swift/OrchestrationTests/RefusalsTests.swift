@@ -31,6 +31,16 @@ struct RefusalsTests {
         #expect(refusals.exclude(from: .empty, told: told), "the third may be gone for good")
     }
 
+    @Test("a node with an older copy of its data directory says so, and is not ended")
+    func olderCopy() {
+        let refusals = Refusals()
+        #expect(refusals.reasonForSilence(of: NodeID(1)) == nil)
+        refuse(refusals, by: 2, .olderBoot)
+        refuse(refusals, by: 3, .olderBoot)
+        #expect(refusals.reasonForSilence(of: NodeID(1))?.contains("this data directory is an older copy") == true)
+        #expect(!refusals.exclude(from: .empty, told: told))
+    }
+
     @Test("one is enough where it speaks for a later generation")
     func laterGeneration() {
         let refusals = Refusals()

@@ -26,7 +26,10 @@ struct ConversationsCommand: AsyncParsableCommand {
 
         func run() async throws {
             let path = "/api/v1/conversations" + (agent.map { "?agent=\($0.percentEncoded)" } ?? "")
-            let list = try await options.client().list(path, "conversations")
+            let list = try await options.client().list(path, "conversations", summing: "unreadable")
+            if let omitted = list["unreadable"]?.integerValue, omitted > 0 {
+                Terminal.error("not listed, because they cannot be decrypted: \(omitted); see amas keyring list")
+            }
             guard options.output == .table else { return TaskPrinting.printJSON(list) }
             let rows = (list["conversations"]?.arrayValue ?? []).map { conversation -> [String] in
                 let fields = ["agent", "key", "user", "team", "turns", "updated_at"]

@@ -23,7 +23,7 @@ extension Cluster {
         if isDraining || machine.state.shallDrain(identity.node) { return "the node is draining" }
         guard let silence = server.millisecondsSinceLeaderContact, silence < configuration.limits.readyMilliseconds
         else {
-            return refusals.isEmpty ? "no contact with a leader" : refusals.reason(for: identity.node)
+            return refusals.reasonForSilence(of: identity.node) ?? "no contact with a leader"
         }
         let state = machine.state
         let lag = server.commitIndex.rawValue - min(server.commitIndex, state.index).rawValue

@@ -10,18 +10,32 @@ import Synchronization
 /// the cluster goes on without the quorum that this node may still be part of.
 final class Refusals: Sendable {
     private let refusing = Mutex<[NodeID: HandshakeRefusal.Reason]>([:])
+    /// The members that have seen a later run of this node. They forget that when they restart, so it excludes no node.
+    private let knowingLaterRun = Mutex<Set<NodeID>>([])
 
     func linkChanged(_ node: NodeID, _ change: LinkEvent) {
         switch change {
-        case .up: refusing.withLock { $0[node] = nil }
+        case .up:
+            refusing.withLock { $0[node] = nil }
+            knowingLaterRun.withLock { _ = $0.remove(node) }
         case .down(.handshake(.refusedByPeer(let refusal))):
+            if refusal.reason == .olderBoot { knowingLaterRun.withLock { _ = $0.insert(node) } }
             guard [.otherIncarnation, .removed, .formerGeneration].contains(refusal.reason) else { return }
             refusing.withLock { $0[node] = refusal.reason }
         case .down: break
         }
     }
 
-    var isEmpty: Bool { refusing.withLock { $0.isEmpty } }
+    /// Why the node has no contact with a leader; nil if no member has refused it.
+    func reasonForSilence(of node: NodeID) -> String? {
+        guard refusing.withLock({ $0.isEmpty }) else { return reason(for: node) }
+        guard knowingLaterRun.withLock({ !$0.isEmpty }) else { return nil }
+        return """
+            the cluster has seen a later run of member \(node), so this data directory is an older copy, as after \
+            restoring a volume snapshot, and may lack votes and acknowledged entries; stop the node, delete the \
+            directory, and run `amas init` and `amas cluster replace \(node)`
+            """
+    }
 
     /// - Parameter told: this node and those that it was told of: while it has learned of no members it counts them, and whoever
     ///   refuses it.
