@@ -41,7 +41,7 @@ print_node_logs_of_failed_tests() {
   local test node
   sed -nE 's/^✘ Test (.*) failed after .*/\1/p' "$1" | sed -E 's/ with [0-9]+ test cases?$//' | while read -r test; do
     for node in node{1..9}; do
-      grep -aF "log of $test $node: " "$1" | tail -n 10 | cut -c"$((${#test} + 9))-$((${#test} + 400))" || true
+      grep -aF "log of $test $node: " "$1" | tail -n 10 | cut -c"$((${#test} + 9))-$((${#test} + 700))" || true
     done
   done
 }

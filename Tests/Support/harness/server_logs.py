@@ -1,12 +1,15 @@
 """The logs of the servers that are running, for the report of a failed test."""
 
 import contextlib
+import re
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 _LAST_LINES = 3
 _LAST_WARNINGS = 6
 _LINE_CHARACTERS = 400
+# These fields are the same in every line of a node, or say nothing without the other lines.
+_OMITTED_FIELDS = re.compile(r'"(logger|service\.[a-z.]+|cluster_id|node_id|trace_id|span_id)":("[^"]*"|\d+),')
 
 FindLogs = Callable[[], Mapping[str, Path]]
 _watched: list[FindLogs] = []
@@ -16,7 +19,8 @@ def _tail(path: Path) -> list[str]:
     """The last lines and, because a node logs every request, also the last lines above the level `info`."""
     lines = path.read_text(errors="replace").splitlines()
     earlier = [line for line in lines[:-_LAST_LINES] if '"level":"info"' not in line]
-    return [line[:_LINE_CHARACTERS] for line in earlier[-_LAST_WARNINGS:] + lines[-_LAST_LINES:]]
+    shown = earlier[-_LAST_WARNINGS:] + lines[-_LAST_LINES:]
+    return [_OMITTED_FIELDS.sub("", line)[:_LINE_CHARACTERS] for line in shown]
 
 
 def _tails(find_logs: FindLogs) -> list[str]:
