@@ -5,9 +5,9 @@ import { Interrupted } from "../errors.ts";
 import { type Lease, NoRoomForChild } from "../transport/lease.ts";
 import type { ErrorClasses } from "../values/stored-errors.ts";
 import { digest } from "../values/text.ts";
-import type { Backtest } from "./backtest.ts";
 import { CaughtErrors } from "./caught-errors.ts";
 import { History } from "./history.ts";
+import type { Operation } from "./operation.ts";
 import { Readiness } from "./readiness.ts";
 import type { Slots } from "./slots.ts";
 import { StoredPath } from "./stored-path.ts";
@@ -38,6 +38,17 @@ export interface Host {
   warn(message: string): void;
 }
 
+/** Where a backtest takes part in an attempt. */
+export interface BacktestHooks {
+  /** Takes the place of replaying or running the call. */
+  perform(call: Call, operation: Operation): Promise<void>;
+  noteModelCall(level: Level, isReplayed: boolean): void;
+  /** Waits until the losers of races have reached their records, after the level's function has returned. */
+  drain(level: Level): Promise<void>;
+  /** The fields of the protocol's `replay`, besides the outcome. */
+  report(hasReturned: boolean): object;
+}
+
 export type Ending =
   | { kind: "result"; value: unknown }
   | { kind: "failure"; error: unknown }
@@ -60,7 +71,7 @@ export class Attempt {
   /** In a recorded step without a version: the digest of the program and of the agent's function. */
   agentCode = "";
   top?: Level;
-  backtest?: Backtest;
+  backtest?: BacktestHooks;
   ending?: Ending;
   callCount = 0;
   /** The running requests that are no calls, such as those for a model. */

@@ -4,11 +4,12 @@ import { inspect } from "node:util";
 import { Diverged } from "../errors.ts";
 import { type Json, stringify } from "../values/json.ts";
 import { clean, digestOfValue } from "../values/text.ts";
-import type { Attempt } from "./attempt.ts";
+import type { Attempt, BacktestHooks } from "./attempt.ts";
 import { BacktestOrder } from "./backtest-order.ts";
 import { Swaps } from "./backtest-swaps.ts";
-import { type Content, deliveryOf, type Operation } from "./calls.ts";
+import { deliveryOf } from "./calls.ts";
 import type { Entry, Notes } from "./history.ts";
+import type { Content, Operation } from "./operation.ts";
 import { Step } from "./steps.ts";
 import { StoredPath } from "./stored-path.ts";
 import type { Call, Level } from "./tree.ts";
@@ -17,8 +18,8 @@ const MOST_REPORTED = 200;
 const VALUE_BYTES = 16 << 10;
 const REMEDY = "Give it the option input or key, so that a backtest can compare it with its record.";
 
-export class Backtest {
-  readonly order: BacktestOrder;
+export class Backtest implements BacktestHooks {
+  readonly #order: BacktestOrder;
   readonly #attempt: Attempt;
   /** The agent declares that no checkpoint calls a provider directly. */
   readonly #isGatewayOnly: boolean;
@@ -47,7 +48,7 @@ export class Backtest {
     this.#attempt = attempt;
     this.#isGatewayOnly = isGatewayOnly;
     this.#swaps = new Swaps(attempt.history);
-    this.order = new BacktestOrder(attempt, (level) => this.#required(this.#recordedPrefix(level)));
+    this.#order = new BacktestOrder(attempt, (level) => this.#required(this.#recordedPrefix(level)));
   }
 
   noteModelCall(level: Level, isReplayed: boolean): void {
@@ -64,11 +65,11 @@ export class Backtest {
     // It had lost a race, and so it never returns.
     if (entry?.pending || (!entry && call.wasAbandoned)) {
       operation.prepare?.(call);
-      return this.order.hold(call);
+      return this.#order.hold(call);
     }
     if (!entry && !namesake && call.branch.lineage.some(({ member }) => member)) {
       operation.prepare?.(call);
-      if (call.state === "finished" || !(await this.order.isNeeded(call))) return;
+      if (call.state === "finished" || !(await this.#order.isNeeded(call))) return;
     }
     if (step?.options.readOnly && (!entry || this.#hadCalledModel(entry))) {
       return this.#run(call, step, entry ?? namesake);
@@ -80,13 +81,16 @@ export class Backtest {
     this.#deliver(call, operation, await this.#contentOf(entry), entry);
   }
 
-  /** The members of the protocol's `replay`, besides the outcome. */
+  drain(level: Level): Promise<void> {
+    return this.#order.drain(level);
+  }
+
   report(hasReturned: boolean): object {
     this.#hasNewCode ||= this.#hasLoadedMore();
     const doubtful = this.#uncompared
       .filter(({ notes }) => !this.#isFromThisCode(notes) || !this.#seesModelCalls)
       .map(({ name }) => name);
-    const unneeded = this.order.unneeded.map(({ name }) => name);
+    const unneeded = this.#order.unneeded.map(({ name }) => name);
     const causes = [
       ...doubtful.map((name) => `"${name}" may have got other arguments. ${REMEDY}`),
       ...unneeded.map((name) => `"${name}" has no record, and the run has ended without it`),
@@ -163,7 +167,7 @@ export class Backtest {
   }
 
   #deliver(call: Call, operation: Operation, content: Content, entry: Entry | undefined): void {
-    this.order.add(call.branch.level, entry, deliveryOf(this.#attempt, call, operation, content, call.name));
+    this.#order.add(call.branch.level, entry, deliveryOf(this.#attempt, call, operation, content, call.name));
   }
 
   #divergence(call: Call, operation: Operation, namesake: Entry | undefined): Diverged {

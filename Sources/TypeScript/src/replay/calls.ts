@@ -9,7 +9,8 @@ import type { Thrown } from "./caught-errors.ts";
 import { Cause, INTERNAL, originOfCall, withCause } from "./causes.ts";
 import { type Entry, encodeNotes } from "./history.ts";
 import { Member, restoreGivenUp } from "./members.ts";
-import { type Key, watchOutcome } from "./names.ts";
+import { watchOutcome } from "./names.ts";
+import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
 import { Route } from "./routes.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
@@ -18,32 +19,6 @@ import { type Branch, Call, type Outcome, tick } from "./tree.ts";
 const MOST_CAUSES = 24;
 const MOST_RACERS = 100;
 const INNER_ERRORS_BYTES = 3 << 10;
-
-export type Content = Pick<Entry, "value" | "error" | "notes">;
-
-/** A kind of call. */
-export interface Operation {
-  label: string;
-  key?: Key;
-  /** The name and source text of a keyed checkpoint. */
-  source?: string;
-  /** The digest of a checkpoint's option `input`. */
-  input?: string;
-  /** What a backtest shows of a call without a record. */
-  arguments?: unknown;
-  /** Whether the next call of this name may begin before this one has finished. */
-  mayOverlap?: boolean;
-  /** Whether the waits for a message in its function stay open when its branch goes on. */
-  isBackground?: boolean;
-  /** Whether the agent declares that it runs after a cancellation too. */
-  isCompensation?: boolean;
-  /** Called synchronously, unless the call is replayed. */
-  prepare?(call: Call): void;
-  /** Stores the outcome of a call that has none, and delivers it. */
-  run(call: Call): Promise<unknown>;
-  /** Turns a stored value into what the agent gets. */
-  outcomeOf(content: Content, call: Call): Outcome;
-}
 
 /** Makes a call for the agent. An error of `describe` or of the name is a mistake in its code, and fails the step. */
 export function perform<Value>(attempt: Attempt, branch: Branch, describe: () => Operation): Promise<Value> {

@@ -6,9 +6,10 @@ import { parse, stringify } from "../values/json.ts";
 import type { Attempt } from "./attempt.ts";
 import * as calls from "./calls.ts";
 import type { Key } from "./names.ts";
+import type { Content, Operation } from "./operation.ts";
 import type { Call, Outcome } from "./tree.ts";
 
-export class Command implements calls.Operation {
+export class Command implements Operation {
   readonly mayOverlap = true;
   readonly label: string;
   readonly key: Key | undefined;
@@ -29,7 +30,7 @@ export class Command implements calls.Operation {
     return this.#fields;
   }
 
-  outcomeOf({ value }: calls.Content): Outcome {
+  outcomeOf({ value }: Content): Outcome {
     return { value: value?.task_id };
   }
 

@@ -12,6 +12,7 @@ import * as calls from "./calls.ts";
 import { withCause } from "./causes.ts";
 import { givenUpDepth } from "./members.ts";
 import type { Key } from "./names.ts";
+import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
 import type { Branch, Call, Level, Outcome } from "./tree.ts";
 
@@ -50,7 +51,7 @@ export function idempotencyKey(attempt: Attempt, branch: Branch): string {
   return uuidOf(`amas:${attempt.lease.job.idempotency_key}/${branch.level.call?.name ?? ""}`);
 }
 
-export class Step implements calls.Operation {
+export class Step implements Operation {
   readonly label: string;
   readonly key: Key | undefined;
   readonly source: string | undefined;
@@ -86,7 +87,7 @@ export class Step implements calls.Operation {
     return this.options.background;
   }
 
-  outcomeOf({ value, notes }: calls.Content): Outcome {
+  outcomeOf({ value, notes }: Content): Outcome {
     return { value: notes.isVoid ? undefined : fromTyped(value) };
   }
 
@@ -110,7 +111,7 @@ export class Step implements calls.Operation {
   }
 
   /** Returns nothing if the attempt ends before the outcome is known. */
-  async callWithRetries(call: Call): Promise<calls.Content | undefined> {
+  async callWithRetries(call: Call): Promise<Content | undefined> {
     const attempt = this.#attempt;
     const { attempts = 3, backoffSeconds = 1, maxBackoffSeconds = 60, on } = this.options.retry ?? { attempts: 1 };
     call.hasRetryPolicy = attempts > 1;
@@ -138,7 +139,7 @@ export class Step implements calls.Operation {
     call.inner = level;
     const outcome = await awaitUnawaited(attempt, level, await runBody(attempt, level.root, this.#body));
     if (!outcome) return undefined;
-    if (attempt.backtest && "value" in outcome) await attempt.backtest.order.drain(level);
+    if (attempt.backtest && "value" in outcome) await attempt.backtest.drain(level);
     call.inner = undefined;
     level.isOpen = false;
     if (level.callCount === 0) return outcome;
@@ -150,10 +151,10 @@ export class Step implements calls.Operation {
     return outcome;
   }
 
-  async #contentOf(call: Call, level: Level, outcome: Outcome): Promise<calls.Content> {
+  async #contentOf(call: Call, level: Level, outcome: Outcome): Promise<Content> {
     const attempt = this.#attempt;
     const notes = { ...call.notes };
-    const content: calls.Content = { notes };
+    const content: Content = { notes };
     const innerErrors = attempt.caught.take(level.root, "error" in outcome ? outcome.error : undefined);
     if ("error" in outcome) {
       content.error = calls.describeError(attempt, outcome.error, innerErrors);
@@ -179,7 +180,7 @@ export class Step implements calls.Operation {
     return name;
   }
 
-  async #store(call: Call, content: calls.Content): Promise<Delivery> {
+  async #store(call: Call, content: Content): Promise<Delivery> {
     const attempt = this.#attempt;
     const { level } = call.branch;
     const fields = { started: call.started, tool: this.options.tool && clean(this.options.tool, TOOL_BYTES) };

@@ -9,6 +9,7 @@ import type { Attempt } from "./attempt.ts";
 import * as calls from "./calls.ts";
 import { lostMessage, noteMessage, watchMessageWait } from "./members.ts";
 import type { Key } from "./names.ts";
+import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
 import { Slots } from "./slots.ts";
 import type { Call, Level, Outcome } from "./tree.ts";
@@ -41,7 +42,7 @@ export interface WaitOptions {
 /** Delays have their own connections, because the losers of many races would hold up a message. */
 const polls = new WeakMap<Attempt, { delays: Slots; others: Slots }>();
 
-export class Wait implements calls.Operation {
+export class Wait implements Operation {
   readonly mayOverlap = true;
   readonly label: string;
   readonly key: Key | undefined;
@@ -81,7 +82,7 @@ export class Wait implements calls.Operation {
     return this.#conditions;
   }
 
-  outcomeOf({ value }: calls.Content, call: Call): Outcome {
+  outcomeOf({ value }: Content, call: Call): Outcome {
     if (value.kind === "cancelled") {
       this.#attempt.lease.isCancelling = true;
       return { error: new Cancelled() };

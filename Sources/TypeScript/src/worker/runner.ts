@@ -164,7 +164,7 @@ export class Runner {
     if ("error" in outcome) throw outcome.error;
     if (place.models.cancellation) throw place.models.cancellation;
     await level.order.afterReplay("the end of the agent", true);
-    if (attempt.backtest) await attempt.backtest.order.drain(level);
+    if (attempt.backtest) await attempt.backtest.drain(level);
     attempt.end(
       job.dry_replay && !job.backtest ? { kind: "end of dry replay" } : { kind: "result", value: outcome.value },
     );
