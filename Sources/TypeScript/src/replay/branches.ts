@@ -3,9 +3,9 @@
 import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, store, warnOfNextItem } from "./calls.ts";
 import { currentCause, inNewStrand, isIgnored, originOfCall, restartCount } from "./causes.ts";
-import { endBranch, Member } from "./members.ts";
+import { endBranch, startMember } from "./members.ts";
 import { type Key, labelOf } from "./names.ts";
-import { Branch, type Call, type Level, type Outcome } from "./tree.ts";
+import { Branch, type Call, type Level, type Member, type Outcome } from "./tree.ts";
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
 
@@ -65,7 +65,7 @@ export function runBranch<Value>(
   const promise: Promise<Value> = guarded(attempt, parent, () => {
     const { level, message } = parent;
     const origin = originOfCall(level.latest);
-    const started = new Member(parent, origin, options.background);
+    const started = startMember(parent, origin, options.background);
     member = started;
     const use = parent.branchNames.next(labelOf(name), undefined, origin);
     const branch = new Branch(level, parent, `${use.name}:`, started);

@@ -8,7 +8,7 @@ import type { Attempt } from "./attempt.ts";
 import type { Thrown } from "./caught-errors.ts";
 import { Cause, INTERNAL, originOfCall, withCause } from "./causes.ts";
 import { type Entry, encodeNotes } from "./history.ts";
-import { Member, restoreGivenUp } from "./members.ts";
+import { restoreGivenUp, startMember } from "./members.ts";
 import { watchOutcome } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
@@ -59,7 +59,7 @@ export function warnOfNextItem(attempt: Attempt, name: string): void {
 function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   const { history } = attempt;
   const origin = originOfCall(branch.level.latest);
-  const member = new Member(branch, origin, operation.isBackground);
+  const member = startMember(branch, origin, operation.isBackground);
   // The name, and so the idempotency key, stays with the call that follows the same message.
   const use = branch.callNames.next(operation.label, operation.key, origin, (name) => {
     const entry = history.get(name);

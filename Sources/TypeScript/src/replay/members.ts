@@ -5,64 +5,17 @@
  */
 
 import { NonRetryableError } from "../errors.ts";
-import { Cause, isIgnored, type Origin, withCause } from "./causes.ts";
+import { Cause, type Origin, withCause } from "./causes.ts";
 import { areParallel } from "./strands.ts";
-import type { Branch, Call } from "./tree.ts";
+import { type Branch, type Call, Member } from "./tree.ts";
 
-/** A call or an inner branch, as the branch that has started it sees it. */
-export class Member {
-  readonly owner: Branch;
-  readonly origin: Origin;
-  /** How many outcomes the owner's level had returned when it began. */
-  readonly position: number;
-  /** The open waits for a message, at any depth. */
-  readonly waits = new Set<Call>();
-  /** The last wait that has taken a message, with the position that the next outcome of the owner's level then got. */
-  received?: { wait: Call; position: number };
-  /** That of a checkpoint or a branch. Until the agent awaits it, it is in no race. */
-  promise?: Promise<unknown>;
-  /** The error of a wait in it that was given up, or of one that has led to it. */
-  givenUp: Error | undefined;
-  isLeftBehind: boolean;
-  /** How many outcomes the owner's level had returned when it ended, with its own. */
-  endPosition = Infinity;
-  readonly #isBackground: boolean;
-
-  /** The owner moves on with it. */
-  constructor(owner: Branch, origin: Origin, isBackground = false) {
-    this.owner = owner;
-    this.origin = origin;
-    this.position = owner.level.latest.position;
-    this.givenUp = origin.run.givenUp;
-    this.#isBackground = isBackground;
-    this.isLeftBehind = !isBackground && isInChainLeftBehind(owner, origin);
-    moveOn(owner, origin.run);
-    if (!this.isLeftBehind) owner.members.add(this);
-  }
-
-  get mayBeInRace(): boolean {
-    return !this.#isBackground && !isIgnored(this.promise);
-  }
-
-  /** Whether its owner works on after an outcome, which may have won a race against it. */
-  get mayHaveLost(): boolean {
-    return this.mayBeInRace && this.owner.isWorking;
-  }
-
-  get isOpen(): boolean {
-    return this.endPosition === Infinity;
-  }
-
-  end(position: number): void {
-    this.endPosition = position;
-    if (!this.received) this.owner.members.delete(this);
-  }
-
-  /** Marks the cause of the code that gets its outcome. */
-  mark(outcome: Cause): void {
-    outcome.leftBy = this.isLeftBehind ? this.owner : undefined;
-    outcome.givenUp ??= this.givenUp;
-  }
+/** The owner moves on with it. */
+export function startMember(owner: Branch, origin: Origin, isBackground = false): Member {
+  const member = new Member(owner, origin, isBackground);
+  member.isLeftBehind = !isBackground && isInChainLeftBehind(owner, origin);
+  moveOn(owner, origin.run);
+  if (!member.isLeftBehind) owner.members.add(member);
+  return member;
 }
 
 /**

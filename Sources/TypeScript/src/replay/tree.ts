@@ -1,8 +1,7 @@
 /** An attempt is a tree: a level has branches, a branch has calls, and a checkpoint's function is another level. */
 
-import { Cause, type Origin } from "./causes.ts";
+import { Cause, isIgnored, type Origin } from "./causes.ts";
 import type { Entry, Notes } from "./history.ts";
-import type { Member } from "./members.ts";
 import { Names, type Use } from "./names.ts";
 import { Order, type Surroundings } from "./order.ts";
 import type { StoredPath } from "./stored-path.ts";
@@ -117,6 +116,58 @@ export class Branch {
   get isBlocked(): boolean {
     if (this.isWorking || this.calls.size + this.branches.size === 0) return false;
     return [...this.branches].every((branch) => branch.isBlocked);
+  }
+}
+
+/** A call or an inner branch, as the branch that has started it sees it. */
+export class Member {
+  readonly owner: Branch;
+  readonly origin: Origin;
+  /** How many outcomes the owner's level had returned when it began. */
+  readonly position: number;
+  /** The open waits for a message, at any depth. */
+  readonly waits = new Set<Call>();
+  /** The last wait that has taken a message, with the position that the next outcome of the owner's level then got. */
+  received?: { wait: Call; position: number };
+  /** That of a checkpoint or a branch. Until the agent awaits it, it is in no race. */
+  promise?: Promise<unknown>;
+  /** The error of a wait in it that was given up, or of one that has led to it. */
+  givenUp: Error | undefined;
+  isLeftBehind = false;
+  /** How many outcomes the owner's level had returned when it ended, with its own. */
+  endPosition = Infinity;
+  readonly #isBackground: boolean;
+
+  constructor(owner: Branch, origin: Origin, isBackground: boolean) {
+    this.owner = owner;
+    this.origin = origin;
+    this.position = owner.level.latest.position;
+    this.givenUp = origin.run.givenUp;
+    this.#isBackground = isBackground;
+  }
+
+  get mayBeInRace(): boolean {
+    return !this.#isBackground && !isIgnored(this.promise);
+  }
+
+  /** Whether its owner works on after an outcome, which may have won a race against it. */
+  get mayHaveLost(): boolean {
+    return this.mayBeInRace && this.owner.isWorking;
+  }
+
+  get isOpen(): boolean {
+    return this.endPosition === Infinity;
+  }
+
+  end(position: number): void {
+    this.endPosition = position;
+    if (!this.received) this.owner.members.delete(this);
+  }
+
+  /** Marks the cause of the code that gets its outcome. */
+  mark(outcome: Cause): void {
+    outcome.leftBy = this.isLeftBehind ? this.owner : undefined;
+    outcome.givenUp ??= this.givenUp;
   }
 }
 
