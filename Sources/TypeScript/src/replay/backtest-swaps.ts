@@ -1,10 +1,10 @@
 /** Finds two effects that a run makes one after the other, and that its record has in the opposite order. */
 
 import { digest } from "../values/text.ts";
-import { isIgnored } from "./causes.ts";
+import { ranBeside } from "./continuations.ts";
 import type { Entry, History } from "./history.ts";
-import { ranBeside } from "./strands.ts";
 import type { Call } from "./tree.ts";
+import { isIgnored } from "./triggers.ts";
 
 interface RecordedEffect {
   /** The sequence of the outcome that its call had awaited. All that was stored up to there precedes it. */

@@ -2,10 +2,10 @@
 
 import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, store, warnOfNextItem } from "./calls.ts";
-import { currentCause, inNewStrand, isIgnored, originOfCall, restartCount } from "./causes.ts";
-import { endBranch, startMember } from "./members.ts";
 import { type Key, labelOf } from "./names.ts";
+import { endBranch, startMember } from "./races.ts";
 import { Branch, type Call, type Level, type Member, type Outcome } from "./tree.ts";
+import { currentCause, inNewStrand, isIgnored, originOfCall, restartCount } from "./triggers.ts";
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
 

@@ -6,14 +6,14 @@ import { causesOf } from "../values/stored-errors.ts";
 import { digest } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
 import type { Thrown } from "./caught-errors.ts";
-import { Cause, INTERNAL, originOfCall, withCause } from "./causes.ts";
 import { type Entry, encodeNotes } from "./history.ts";
-import { restoreGivenUp, startMember } from "./members.ts";
 import { watchOutcome } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
-import { Route } from "./routes.ts";
+import { Route } from "./promise-paths.ts";
+import { restoreGivenUp, startMember } from "./races.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
+import { Cause, INTERNAL, originOfCall, withCause } from "./triggers.ts";
 
 /** As many as fit into the `call` of a checkpoint. */
 const MOST_CAUSES = 24;

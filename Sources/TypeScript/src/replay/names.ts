@@ -3,9 +3,9 @@
 import { inspect } from "node:util";
 import { NonRetryableError } from "../errors.ts";
 import { clean, digest } from "../values/text.ts";
-import type { Cause, Origin } from "./causes.ts";
+import { areParallel, ranBeside, type Strand } from "./continuations.ts";
 import type { StoredPath } from "./stored-path.ts";
-import { areParallel, ranBeside, type Strand } from "./strands.ts";
+import type { Cause, Origin } from "./triggers.ts";
 
 export type Key = string | number | bigint;
 

@@ -9,12 +9,12 @@ import { fromTyped, toTyped } from "../values/typed.ts";
 import type { Attempt } from "./attempt.ts";
 import { awaitUnawaited, type Body, type BranchOptions, runBody } from "./branches.ts";
 import * as calls from "./calls.ts";
-import { withCause } from "./causes.ts";
-import { givenUpDepth } from "./members.ts";
 import type { Key } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
+import { givenUpDepth } from "./races.ts";
 import type { Branch, Call, Level, Outcome } from "./tree.ts";
+import { withCause } from "./triggers.ts";
 
 const TOOL_BYTES = 256;
 const POLL_MILLISECONDS = 10;

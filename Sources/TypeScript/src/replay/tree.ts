@@ -1,11 +1,11 @@
 /** An attempt is a tree: a level has branches, a branch has calls, and a checkpoint's function is another level. */
 
-import { Cause, isIgnored, type Origin } from "./causes.ts";
 import type { Entry, Notes } from "./history.ts";
 import { Names, type Use } from "./names.ts";
 import { Order, type Surroundings } from "./order.ts";
 import type { StoredPath } from "./stored-path.ts";
 import { Part } from "./stream.ts";
+import { Cause, isIgnored, type Origin } from "./triggers.ts";
 
 let lastTick = 0;
 

@@ -3,8 +3,8 @@
 import { randomUUID } from "node:crypto";
 import { Interrupted, NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
-import { noteCancellation } from "../replay/causes.ts";
 import { type Branch, type Level, tick } from "../replay/tree.ts";
+import { noteCancellation } from "../replay/triggers.ts";
 import { digest } from "../values/text.ts";
 
 /** With the same idempotency key, a request gets the same response. */

@@ -5,9 +5,9 @@
  */
 
 import { NonRetryableError } from "../errors.ts";
-import { Cause, type Origin, withCause } from "./causes.ts";
-import { areParallel } from "./strands.ts";
+import { areParallel } from "./continuations.ts";
 import { type Branch, type Call, Member } from "./tree.ts";
+import { Cause, type Origin, withCause } from "./triggers.ts";
 
 /** The owner moves on with it. */
 export function startMember(owner: Branch, origin: Origin, isBackground = false): Member {

@@ -4,8 +4,8 @@
  */
 
 import { promiseHooks } from "node:v8";
-import { Route } from "./routes.ts";
-import { areParallel, continued, type Strand } from "./strands.ts";
+import { areParallel, continued, type Strand } from "./continuations.ts";
+import { Route } from "./promise-paths.ts";
 
 let lastSerial = 0;
 
