@@ -60,7 +60,7 @@ export class BacktestOrder {
    */
   async isNeeded(call: Call): Promise<boolean> {
     const mayHaveLost = (): boolean =>
-      call.branch.lineage.some(({ member }) => member && (member.isLeftBehind || member.mayHaveLost));
+      call.branch.lineage.some(({ awaitable }) => awaitable && (awaitable.isLeftBehind || awaitable.mayHaveLost));
     this.#doubted.add(call);
     for (let ticks = 0; !this.#attempt.ending && call.state !== "finished"; ticks++) {
       if (ticks >= RACE_TICKS && (!mayHaveLost() || this.#isStuck)) {

@@ -54,14 +54,14 @@ export class Swaps {
 
 /** Whether the code had awaited the first call before it made the second. It compares them in their common branch. */
 function precedes(first: Call, second: Call): boolean {
-  const { members } = first;
-  for (const later of second.members) {
-    const earlier = members.find(({ owner }) => owner === later.owner);
+  const awaitables = first.enclosingAwaitables;
+  for (const later of second.enclosingAwaitables) {
+    const earlier = awaitables.find(({ owner }) => owner === later.owner);
     if (!earlier) continue;
-    const { run, strand } = later.origin;
-    if (earlier.endPosition > run.position || isIgnored(earlier.promise)) return false;
+    const { syncRun, continuation } = later.origin;
+    if (earlier.endPosition > syncRun.position || isIgnored(earlier.promise)) return false;
     // Timing decides in which order parallel chains get a mutex.
-    return !ranBeside(strand, earlier.origin.strand, earlier.endPosition);
+    return !ranBeside(continuation, earlier.origin.continuation, earlier.endPosition);
   }
   return false;
 }

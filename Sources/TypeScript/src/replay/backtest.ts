@@ -67,7 +67,7 @@ export class Backtest implements BacktestHooks {
       operation.prepare?.(call);
       return this.#order.hold(call);
     }
-    if (!entry && !namesake && call.branch.lineage.some(({ member }) => member)) {
+    if (!entry && !namesake && call.branch.lineage.some(({ awaitable }) => awaitable)) {
       operation.prepare?.(call);
       if (call.state === "finished" || !(await this.#order.isNeeded(call))) return;
     }

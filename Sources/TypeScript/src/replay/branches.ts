@@ -3,9 +3,9 @@
 import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, store, warnOfNextItem } from "./calls.ts";
 import { type Key, labelOf } from "./names.ts";
-import { endBranch, startMember } from "./races.ts";
-import { Branch, type Call, type Level, type Member, type Outcome } from "./tree.ts";
-import { currentCause, inNewStrand, isIgnored, originOfCall, restartCount } from "./triggers.ts";
+import { endBranch, startAwaitable } from "./races.ts";
+import { type Awaitable, Branch, type Call, type Level, type Outcome } from "./tree.ts";
+import { currentTrigger, inNewContinuation, isIgnored, originOfCall, restartCount } from "./triggers.ts";
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
 
@@ -25,7 +25,7 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
   const { id, latest } = branch.level;
   try {
     // After a failure a wait stays pending, so that the next attempt keeps its deadline.
-    endBranch(branch, currentCause(id) ?? latest, "value" in outcome);
+    endBranch(branch, currentTrigger(id) ?? latest, "value" in outcome);
   } catch (error) {
     attempt.fail(error);
   }
@@ -39,9 +39,12 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
  */
 export async function awaitUnawaited(attempt: Attempt, level: Level, outcome: Outcome): Promise<Outcome | undefined> {
   if (level.callCount === 0 || "error" in outcome) return outcome;
-  const { position } = currentCause(level.id) ?? level.latest;
-  const hasLost = ({ member }: Branch): boolean =>
-    member?.owner.level === level && member.isLeftBehind && !isIgnored(member.promise) && member.position < position;
+  const { position } = currentTrigger(level.id) ?? level.latest;
+  const hasLost = ({ awaitable }: Branch): boolean =>
+    awaitable?.owner.level === level &&
+    awaitable.isLeftBehind &&
+    !isIgnored(awaitable.promise) &&
+    awaitable.position < position;
   const isUnawaited = (call: Call): boolean =>
     call.branch.level === level &&
     !call.abandon &&
@@ -61,12 +64,12 @@ export function runBranch<Value>(
   source: string,
   options: BranchOptions,
 ): Promise<Value> {
-  let member: Member | undefined;
+  let awaitable: Awaitable | undefined;
   const promise: Promise<Value> = guarded(attempt, parent, () => {
     const { level, message } = parent;
     const origin = originOfCall(level.latest);
-    const started = startMember(parent, origin, options.background);
-    member = started;
+    const started = startAwaitable(parent, origin, options.background);
+    awaitable = started;
     const use = parent.branchNames.next(labelOf(name), undefined, origin);
     const branch = new Branch(level, parent, `${use.name}:`, started);
     if (parent.isNextItem(source, branch.isCompensating)) {
@@ -74,15 +77,15 @@ export function runBranch<Value>(
       warnOfNextItem(attempt, use.name);
     }
     parent.branches.add(branch);
-    return inNewStrand(() => runBody(attempt, branch, body)).then((outcome) => {
-      const cause = currentCause(level.id);
-      use.freeAt = cause?.position ?? 0;
+    return inNewContinuation(() => runBody(attempt, branch, body)).then((outcome) => {
+      const trigger = currentTrigger(level.id);
+      use.freeAt = trigger?.position ?? 0;
       parent.branches.delete(branch);
-      started.end(cause?.position ?? level.latest.position);
-      if (cause && started.isLeftBehind) started.mark(cause);
+      started.end(trigger?.position ?? level.latest.position);
+      if (trigger && started.isLeftBehind) started.annotate(trigger);
       parent.isCompensating ||= "error" in outcome && (branch.isCompensating || isCancellation(outcome));
       if (branch.message !== message) parent.message = branch.message;
-      if (!parent.isWorking && cause && cause === branch.lastOutcome) parent.lastOutcome = restartCount(cause);
+      if (!parent.isWorking && trigger && trigger === branch.lastOutcome) parent.lastOutcome = restartCount(trigger);
       if ("value" in outcome) return outcome.value as Value;
       if (!isCancellation(outcome)) level.rejections.set(promise, outcome.error);
       // The agent would otherwise go on waiting beside a listener that has stopped.
@@ -90,7 +93,7 @@ export function runBranch<Value>(
       throw outcome.error;
     });
   });
-  if (member) member.promise = promise;
+  if (awaitable) awaitable.promise = promise;
   return promise;
 }
 

@@ -10,13 +10,13 @@ import { type Entry, encodeNotes } from "./history.ts";
 import { watchOutcome } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
-import { Route } from "./promise-paths.ts";
-import { restoreGivenUp, startMember } from "./races.ts";
+import { PromisePath } from "./promise-paths.ts";
+import { restoreGivenUp, startAwaitable } from "./races.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
-import { Cause, INTERNAL, originOfCall, withCause } from "./triggers.ts";
+import { INTERNAL, originOfCall, Trigger, withTrigger } from "./triggers.ts";
 
 /** As many as fit into the `call` of a checkpoint. */
-const MOST_CAUSES = 24;
+const MOST_TRIGGERS = 24;
 const MOST_RACERS = 100;
 const INNER_ERRORS_BYTES = 3 << 10;
 
@@ -25,7 +25,7 @@ export function perform<Value>(attempt: Attempt, branch: Branch, describe: () =>
   return guarded(attempt, branch, () => {
     const operation = describe();
     const call = begin(attempt, branch, operation);
-    withCause(INTERNAL, () => replayOrRun(attempt, call, operation).catch((error) => attempt.fail(error)));
+    withTrigger(INTERNAL, () => replayOrRun(attempt, call, operation).catch((error) => attempt.fail(error)));
     return call.promise as Promise<Value>;
   });
 }
@@ -59,14 +59,14 @@ export function warnOfNextItem(attempt: Attempt, name: string): void {
 function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   const { history } = attempt;
   const origin = originOfCall(branch.level.latest);
-  const member = startMember(branch, origin, operation.isBackground);
+  const awaitable = startAwaitable(branch, origin, operation.isBackground);
   // The name, and so the idempotency key, stays with the call that follows the same message.
   const use = branch.callNames.next(operation.label, operation.key, origin, (name) => {
     const entry = history.get(name);
     return Boolean(entry?.follows_dropped_message) && entry?.notes.message !== branch.message;
   });
-  const seconds = Math.round((performance.now() - origin.run.time) / 1_000) || undefined;
-  const call = new Call(member, use, { version: attempt.version, seconds, message: branch.message });
+  const seconds = Math.round((performance.now() - origin.syncRun.time) / 1_000) || undefined;
+  const call = new Call(awaitable, use, { version: attempt.version, seconds, message: branch.message });
   if (operation.isCompensation) {
     call.isCompensating = true;
   } else if (operation.source && branch.isNextItem(operation.source, call.isCompensating)) {
@@ -74,7 +74,7 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
     warnOfNextItem(attempt, call.name);
   }
   if (operation.mayOverlap) use.freeAt = call.position + 1;
-  else member.promise = call.promise;
+  else awaitable.promise = call.promise;
   // If this attempt does not give the wait up again, it needs a free name.
   call.wasAbandoned = history.get(call.name)?.notes.isAbandoned ?? false;
   if (call.wasAbandoned) call.name += "~";
@@ -92,7 +92,7 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
   if (!level.admitsCalls) return drop(attempt, call);
   if (attempt.backtest) return attempt.backtest.perform(call, operation);
   if (entry && operation.key === undefined) checkInput(call, entry, operation.input);
-  const errors = attempt.caught.before(branch, call.beganAt, origin.run.name);
+  const errors = attempt.caught.before(branch, call.beganAt, origin.syncRun.name);
   attempt.stream.release([level.part]);
   if (entry && !entry.pending) {
     attempt.caught.markHandled(errors);
@@ -100,13 +100,13 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
     return;
   }
   if (entry) level.order.reach(entry);
-  const causes = new Set([origin.run.name, ...errors.map(({ delivery }) => delivery?.cause ?? "")]);
-  call.notes.after = [...causes].slice(0, MOST_CAUSES).map((name) => name && digest(name));
+  const triggers = new Set([origin.syncRun.name, ...errors.map(({ delivery }) => delivery?.trigger ?? "")]);
+  call.notes.after = [...triggers].slice(0, MOST_TRIGGERS).map((name) => name && digest(name));
   operation.prepare?.(call);
   if (call.state === "finished") return;
   // An error may be about to end the attempt, while a semaphore has already let this call begin.
   if (errors.length > 0) await new Promise(setImmediate);
-  if (call.isCompensating && !operation.isCompensation && (await origin.run.route?.leadsToNextItem())) {
+  if (call.isCompensating && !operation.isCompensation && (await origin.syncRun.promisePath?.leadsToNextItem())) {
     call.isCompensating = false;
     warnOfNextItem(attempt, call.name);
   }
@@ -150,8 +150,8 @@ async function replay(attempt: Attempt, call: Call, operation: Operation, entry:
   const items: unknown[] = entry.notes.items ? await attempt.history.read(entry.notes.items) : [];
   for (const item of items) attempt.stream.add(level.part, stringify(item));
   // Later calls must not depend on an entry that a replay need not reach.
-  const cause = level.order.path.required.has(entry) ? call.name : call.origin.run.name;
-  return deliveryOf(attempt, call, operation, { ...entry, value }, cause);
+  const trigger = level.order.path.required.has(entry) ? call.name : call.origin.syncRun.name;
+  return deliveryOf(attempt, call, operation, { ...entry, value }, trigger);
 }
 
 /** The fields that identify a call in the protocol. */
@@ -189,7 +189,7 @@ export function deliveryOf(
   call: Call,
   operation: Operation,
   content: Content,
-  cause: string,
+  trigger: string,
 ): Delivery {
   const { branch } = call;
   const { level } = branch;
@@ -206,21 +206,21 @@ export function deliveryOf(
     if (!level.isOpen) return;
     const outcome = content.error ? { error } : operation.outcomeOf(content, call);
     const isCancelled = isCancellation(outcome);
-    level.latest = new Cause(level.id, level.latest.position + 1, cause, call.isCompensating || isCancelled);
-    if (level.latest.followsCancellation) level.latest.route = new Route();
+    level.latest = new Trigger(level.id, level.latest.position + 1, trigger, call.isCompensating || isCancelled);
+    if (level.latest.followsCancellation) level.latest.promisePath = new PromisePath();
     call.use.freeAt ??= level.latest.position;
     if (content.notes.givenUpDepth !== undefined) restoreGivenUp(call, content.notes.givenUpDepth);
-    call.member.mark(level.latest);
+    call.awaitable.annotate(level.latest);
     watchOutcome(call.use, level.latest, (error) => attempt.fail(error));
     branch.message = content.notes.lastMessage ?? branch.message;
     branch.isCompensating ||= isCancelled;
     // A loop may go on from a checkpoint that has lost a race against this wait.
     for (const other of operation.mayOverlap && branch.calls.size <= MOST_RACERS ? branch.calls : []) {
-      if (other.origin.run === call.origin.run) other.use.freeAt ??= level.latest.position;
+      if (other.origin.syncRun === call.origin.syncRun) other.use.freeAt ??= level.latest.position;
     }
     if (!branch.isWorking) branch.lastOutcome = level.latest;
-    if (thrown) thrown.delivery = { at: tick(), cause };
-    withCause(level.latest, () => call.settle(outcome));
+    if (thrown) thrown.delivery = { at: tick(), trigger };
+    withTrigger(level.latest, () => call.settle(outcome));
   };
 }
 
@@ -233,9 +233,9 @@ export function drop(attempt: Attempt, call: Call): void {
 export function finish(attempt: Attempt, call: Call): void {
   call.state = "finished";
   call.branch.calls.delete(call);
-  call.member.end(call.branch.level.latest.position + 1);
+  call.awaitable.end(call.branch.level.latest.position + 1);
   attempt.readiness.close(call);
-  if (call.abandon) for (const { waits } of call.members) waits.delete(call);
+  if (call.abandon) for (const { messageWaits } of call.enclosingAwaitables) messageWaits.delete(call);
   attempt.calls.delete(call);
   attempt.watchForIdleness();
 }

@@ -9,8 +9,8 @@ export interface Thrown {
   error: unknown;
   /** The checkpoint, and those inside it whose errors have ended its function. */
   names: string[];
-  /** When the agent has got the error, and the name of that cause. */
-  delivery?: { at: number; cause: string };
+  /** When the agent has got the error, and the name of that trigger. */
+  delivery?: { at: number; trigger: string };
 }
 
 export class CaughtErrors {
@@ -28,11 +28,11 @@ export class CaughtErrors {
   }
 
   /** The errors to which a call may react. A branch that merely continues beside a failed one does not. */
-  before(branch: Branch, beganAt: number, cause: string | undefined): Thrown[] {
+  before(branch: Branch, beganAt: number, trigger: string | undefined): Thrown[] {
     return [...this.#unhandled].filter(({ call, delivery }) => {
       if (!delivery || delivery.at > beganAt) return false;
       const sibling = branch.lineage.findLast((outer) => !call.branch.lineage.includes(outer));
-      return !sibling || sibling.openedAt > delivery.at || cause === call.name;
+      return !sibling || sibling.openedAt > delivery.at || trigger === call.name;
     });
   }
 

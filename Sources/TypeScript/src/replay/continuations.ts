@@ -1,23 +1,26 @@
-/** The `await`s that have led to the running code. Chains that a mutex puts in sequence still have separate strands. */
+/**
+ * A continuation is the code after an `await` or in a `then`. Each refers to the one that has created it, so they form
+ * a tree, which shows parallel chains even where a mutex runs them one after the other.
+ */
 
-/** A longer strand starts again, so that a long loop does not keep its past in memory. */
+/** A deeper continuation starts a new tree, so that a long loop does not keep its past in memory. */
 const LONGEST = 4_096;
 
-export interface Strand {
+export interface Continuation {
   /** The code that has awaited the promise, or called its `then`. */
-  parent: Strand | undefined;
+  parent: Continuation | undefined;
   depth: number;
   /** The position of the last awaited outcome. */
   position: number;
 }
 
-export function continued(parent: Strand | undefined, position: number): Strand {
+export function continued(parent: Continuation | undefined, position: number): Continuation {
   if (!parent || parent.depth === LONGEST) return { parent: undefined, depth: 0, position };
   return { parent, depth: parent.depth + 1, position };
 }
 
-/** Whether neither strand continues the other. False if that is unknown. */
-export function areParallel(one: Strand | undefined, other: Strand | undefined): boolean {
+/** Whether neither continuation continues the other. False if that is unknown. */
+export function areParallel(one: Continuation | undefined, other: Continuation | undefined): boolean {
   let first = one;
   let second = other;
   while (first && second && first !== second) {
@@ -28,7 +31,7 @@ export function areParallel(one: Strand | undefined, other: Strand | undefined):
 }
 
 /** Whether `own` had run beside `other` before it awaited the outcome at `position`. */
-export function ranBeside(own: Strand | undefined, other: Strand | undefined, position: number): boolean {
+export function ranBeside(own: Continuation | undefined, other: Continuation | undefined, position: number): boolean {
   let earlier = own;
   while (earlier && earlier.position >= position) earlier = earlier.parent;
   return areParallel(earlier, other);

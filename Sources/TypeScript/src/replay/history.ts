@@ -31,7 +31,7 @@ export interface Notes {
   hadNoEffect?: boolean;
   /** A wait that the agent has given up. */
   isAbandoned?: boolean;
-  /** Only if a checkpoint has got the error of a given-up wait: how many of its members, from the inside, have it. */
+  /** Only if a checkpoint has got the error of a given-up wait: how many enclosing awaitables, from the inside, have it. */
   givenUpDepth?: number;
   /** Data that belongs to no call. */
   isRecord?: boolean;

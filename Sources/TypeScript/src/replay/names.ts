@@ -3,9 +3,9 @@
 import { inspect } from "node:util";
 import { NonRetryableError } from "../errors.ts";
 import { clean, digest } from "../values/text.ts";
-import { areParallel, ranBeside, type Strand } from "./continuations.ts";
+import { areParallel, type Continuation, ranBeside } from "./continuations.ts";
 import type { StoredPath } from "./stored-path.ts";
-import type { Cause, Origin } from "./triggers.ts";
+import type { Origin, Trigger } from "./triggers.ts";
 
 export type Key = string | number | bigint;
 
@@ -17,8 +17,8 @@ const DIGEST_LENGTH = 16;
 export interface Use {
   name: string;
   count: number;
-  run: Cause;
-  strand: Strand | undefined;
+  syncRun: Trigger;
+  continuation: Continuation | undefined;
   /** The position of the outcome that the next use must have awaited. Undefined while none may begin. */
   freeAt?: number;
   /** The serial numbers of its outcome, and of the one before it under this name. */
@@ -69,8 +69,8 @@ export class Names {
         `"${base}" is used by two parallel chains, so a replay could exchange their values. ${this.#remedy}`,
       );
     if (last && !follows(origin, last, this.#path.ahead.size > 0)) throw conflict();
-    const { run, strand } = origin;
-    const use = { name: base, count: last?.count ?? 0, run, strand, previousAt: last?.returnedAt, conflict };
+    const { syncRun, continuation } = origin;
+    const use = { name: base, count: last?.count ?? 0, syncRun, continuation, previousAt: last?.returnedAt, conflict };
     do {
       use.count++;
       if (use.count > 1) use.name = `${base}#${use.count}`;
@@ -87,21 +87,21 @@ export class Names {
  * A queue calls the callbacks of parallel chains one after another, as a loop would. It differs from a loop in that it
  * hands the outcome to a chain that was already waiting when the name last returned.
  */
-export function watchOutcome(use: Use, outcome: Cause, fail: (error: Error) => void): void {
+export function watchOutcome(use: Use, outcome: Trigger, fail: (error: Error) => void): void {
   const { previousAt } = use;
   use.returnedAt = outcome.serial;
   if (previousAt === undefined) return;
   outcome.onHandover = (creator, createdAt): void => {
-    if (createdAt < previousAt && areParallel(use.strand, creator)) fail(use.conflict());
+    if (createdAt < previousAt && areParallel(use.continuation, creator)) fail(use.conflict());
   };
 }
 
 /** Whether every replay makes the call after the earlier use. */
-function follows({ awaited, run, strand }: Origin, last: Use, isReplaying: boolean): boolean {
+function follows({ awaited, syncRun, continuation }: Origin, last: Use, isReplaying: boolean): boolean {
   if (last.freeAt === undefined) return false;
   // An earlier attempt has passed this check, and the stored order now keeps the calls in sequence.
   if (isReplaying) return true;
-  if (run === last.run || awaited === last.run) return true;
-  if (awaited?.level !== run.level) return awaited !== undefined;
-  return awaited.position >= last.freeAt && !ranBeside(strand, last.strand, last.freeAt);
+  if (syncRun === last.syncRun || awaited === last.syncRun) return true;
+  if (awaited?.level !== syncRun.level) return awaited !== undefined;
+  return awaited.position >= last.freeAt && !ranBeside(continuation, last.continuation, last.freeAt);
 }

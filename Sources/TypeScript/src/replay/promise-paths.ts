@@ -6,16 +6,16 @@
 import { inspect } from "node:util";
 
 /** The promises from before the cancellation through which an outcome has got to some code. */
-export class Route {
-  readonly #previous: Route | undefined;
+export class PromisePath {
+  readonly #previous: PromisePath | undefined;
   readonly #promise: Promise<unknown> | undefined;
   /** Whether a result of `Promise.all` or its like is among them. No limiter starts an item from that. */
   readonly #hasJoined: boolean;
-  /** All routes of the outcome. */
-  readonly #all: Route[];
+  /** All paths of the outcome. */
+  readonly #all: PromisePath[];
   #hasCall = false;
 
-  constructor(previous?: Route, promise?: Promise<unknown>, isJoin = false) {
+  constructor(previous?: PromisePath, promise?: Promise<unknown>, isJoin = false) {
     this.#previous = previous;
     this.#promise = promise;
     this.#hasJoined = isJoin || (previous ? previous.#hasJoined : false);
@@ -23,18 +23,18 @@ export class Route {
     this.#all.push(this);
   }
 
-  /** Tells whether a call at the end of this route is a limiter's next item, once the agent has reacted to the outcome. */
+  /** Tells whether a call at the end of this path is a limiter's next item, once the agent has reacted to the outcome. */
   async leadsToNextItem(): Promise<boolean> {
     this.#hasCall = true;
     await new Promise(setImmediate);
     if (this.#hasJoined) return false;
     const own = new Set<Promise<unknown> | undefined>();
-    for (let route: Route | undefined = this; route; route = route.#previous) own.add(route.#promise);
-    const others = this.#all.filter((route) => !own.has(route.#promise));
-    if (others.some((route) => stateOf(route.#promise) === "rejected")) return true;
+    for (let path: PromisePath | undefined = this; path; path = path.#previous) own.add(path.#promise);
+    const others = this.#all.filter((path) => !own.has(path.#promise));
+    if (others.some((path) => stateOf(path.#promise) === "rejected")) return true;
     // The call has got a permit instead of the error, and other code has got the outcome too.
-    const isShared = others.length > 0 || this.#all.some((route) => route !== this && route.#hasCall);
-    // The last two are the start of the route and the call's own promise.
+    const isShared = others.length > 0 || this.#all.some((path) => path !== this && path.#hasCall);
+    // The last two are the start of the path and the call's own promise.
     const handovers = [...own].slice(0, -2);
     return isShared && handovers.some((promise) => stateOf(promise) === "fulfilled");
   }

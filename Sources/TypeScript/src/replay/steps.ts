@@ -14,7 +14,7 @@ import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
 import { givenUpDepth } from "./races.ts";
 import type { Branch, Call, Level, Outcome } from "./tree.ts";
-import { withCause } from "./triggers.ts";
+import { withTrigger } from "./triggers.ts";
 
 const TOOL_BYTES = 256;
 const POLL_MILLISECONDS = 10;
@@ -117,7 +117,7 @@ export class Step implements Operation {
     call.hasRetryPolicy = attempts > 1;
     for (let tries = 1; ; tries++) {
       const level = attempt.openLevel(call);
-      const outcome = await withCause(level.latest, () => this.#callOnce(call, level));
+      const outcome = await withTrigger(level.latest, () => this.#callOnce(call, level));
       if (!outcome) return undefined;
       if (!("error" in outcome && tries < attempts && isTransient(outcome.error) && (on?.(outcome.error) ?? true))) {
         return this.#contentOf(call, level, outcome);
@@ -163,7 +163,7 @@ export class Step implements Operation {
       content.value = toTyped(outcome.value ?? null, `the value of the checkpoint "${call.name}"`);
       if (outcome.value === undefined) notes.isVoid = true;
     }
-    if (call.member.givenUp) notes.givenUpDepth = givenUpDepth(call);
+    if (call.awaitable.givenUpError) notes.givenUpDepth = givenUpDepth(call);
     if (level.root.message !== notes.message) notes.lastMessage = level.root.message;
     if (call.branch.level.call) notes.items = await this.#recordItems(level);
     else if (!attempt.backtest) attempt.stream.end(level.part, call.name);

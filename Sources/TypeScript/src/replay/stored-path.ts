@@ -16,8 +16,9 @@ export class StoredPath {
     this.#byDigest = new Map(entries.map((entry) => [digest(entry.name), entry]));
     for (const entry of entries) {
       if (entry.discarded || (entry.pending && entry.notes.hadNoEffect)) continue;
-      // A cause that is pending or later was an error whose function is called again, and may now lead elsewhere.
-      if (this.#causesOf(entry).every((cause) => !cause.pending && this.required.has(cause))) this.required.add(entry);
+      // A trigger that is pending or later was an error whose function is called again, and may now lead elsewhere.
+      if (this.#triggersOf(entry).every((trigger) => !trigger.pending && this.required.has(trigger)))
+        this.required.add(entry);
     }
     this.ahead = new Set(this.required);
   }
@@ -27,8 +28,8 @@ export class StoredPath {
     this.passedOver.delete(entry);
     if (!this.ahead.delete(entry)) return;
     this.lastReached = Math.max(this.lastReached, entry.sequence);
-    for (let cause = this.#awaitedBy(entry); cause && this.ahead.has(cause); cause = this.#awaitedBy(cause)) {
-      this.passOver(cause);
+    for (let trigger = this.#awaitedBy(entry); trigger && this.ahead.has(trigger); trigger = this.#awaitedBy(trigger)) {
+      this.passOver(trigger);
     }
   }
 
@@ -41,7 +42,7 @@ export class StoredPath {
     return this.#byDigest.get(entry.notes.after?.[0] ?? "");
   }
 
-  #causesOf(entry: Entry): Entry[] {
+  #triggersOf(entry: Entry): Entry[] {
     return (entry.notes.after ?? []).flatMap((name) => this.#byDigest.get(name) ?? []);
   }
 }

@@ -5,7 +5,7 @@ import { Names, type Use } from "./names.ts";
 import { Order, type Surroundings } from "./order.ts";
 import type { StoredPath } from "./stored-path.ts";
 import { Part } from "./stream.ts";
-import { Cause, isIgnored, type Origin } from "./triggers.ts";
+import { isIgnored, type Origin, Trigger } from "./triggers.ts";
 
 let lastTick = 0;
 
@@ -30,16 +30,16 @@ export class Level {
   deferredStored?: Promise<unknown>;
   /** The promises of calls and branches that have thrown, with that error. */
   readonly rejections = new Map<Promise<unknown>, unknown>();
-  latest: Cause;
+  latest: Trigger;
   isOpen = true;
   callCount = 0;
 
   constructor(call: Call | undefined, path: StoredPath, surroundings: Surroundings) {
     const outer = call?.branch.level;
     this.call = call;
-    this.latest = new Cause(this.id, 0, "", call?.isCompensating);
+    this.latest = new Trigger(this.id, 0, "", call?.isCompensating);
     this.order = new Order(path, { ...surroundings, isOpen: () => this.admitsCalls && surroundings.isOpen() });
-    this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "", call?.member);
+    this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "", call?.awaitable);
     this.part = new Part(outer?.call && outer.part);
     this.isRetried = Boolean(call?.hasRetryPolicy || outer?.isRetried);
   }
@@ -66,13 +66,13 @@ export class Branch {
   readonly calls = new Set<Call>();
   readonly branches = new Set<Branch>();
   /** What it has started and not yet left behind. */
-  readonly members = new Set<Member>();
+  readonly awaitables = new Set<Awaitable>();
   /** What it is to its parent. The top of the agent has none. */
-  readonly member: Member | undefined;
+  readonly awaitable: Awaitable | undefined;
   /** The synchronous run of code that has made its last call. */
-  lastRun?: Cause;
+  lastSyncRun?: Trigger;
   /** An outcome that no call has followed yet. */
-  lastOutcome?: Cause;
+  lastOutcome?: Trigger;
   /** The digest of the last message that the branch has received. */
   message: string | undefined;
   /**
@@ -83,12 +83,12 @@ export class Branch {
   /** True once the branch has got `Cancelled`. */
   isCompensating: boolean;
 
-  constructor(level: Level, parent: Branch | undefined, prefix: string, member: Member | undefined) {
+  constructor(level: Level, parent: Branch | undefined, prefix: string, awaitable: Awaitable | undefined) {
     const call = parent?.level === level ? undefined : level.call;
     this.level = level;
     this.lineage = [this, ...(parent?.lineage ?? [])];
     this.prefix = prefix;
-    this.member = member;
+    this.awaitable = awaitable;
     this.openedAt = call?.beganAt ?? tick();
     this.callNames = new Names(
       prefix,
@@ -120,19 +120,19 @@ export class Branch {
 }
 
 /** A call or an inner branch, as the branch that has started it sees it. */
-export class Member {
+export class Awaitable {
   readonly owner: Branch;
   readonly origin: Origin;
   /** How many outcomes the owner's level had returned when it began. */
   readonly position: number;
   /** The open waits for a message, at any depth. */
-  readonly waits = new Set<Call>();
+  readonly messageWaits = new Set<Call>();
   /** The last wait that has taken a message, with the position that the next outcome of the owner's level then got. */
-  received?: { wait: Call; position: number };
+  lastReceived?: { wait: Call; position: number };
   /** That of a checkpoint or a branch. Until the agent awaits it, it is in no race. */
   promise?: Promise<unknown>;
   /** The error of a wait in it that was given up, or of one that has led to it. */
-  givenUp: Error | undefined;
+  givenUpError: Error | undefined;
   isLeftBehind = false;
   /** How many outcomes the owner's level had returned when it ended, with its own. */
   endPosition = Infinity;
@@ -142,7 +142,7 @@ export class Member {
     this.owner = owner;
     this.origin = origin;
     this.position = owner.level.latest.position;
-    this.givenUp = origin.run.givenUp;
+    this.givenUpError = origin.syncRun.givenUpError;
     this.#isBackground = isBackground;
   }
 
@@ -161,13 +161,13 @@ export class Member {
 
   end(position: number): void {
     this.endPosition = position;
-    if (!this.received) this.owner.members.delete(this);
+    if (!this.lastReceived) this.owner.awaitables.delete(this);
   }
 
-  /** Marks the cause of the code that gets its outcome. */
-  mark(outcome: Cause): void {
-    outcome.leftBy = this.isLeftBehind ? this.owner : undefined;
-    outcome.givenUp ??= this.givenUp;
+  /** Marks the trigger of the code that gets its outcome. */
+  annotate(outcome: Trigger): void {
+    outcome.leftBehindBy = this.isLeftBehind ? this.owner : undefined;
+    outcome.givenUpError ??= this.givenUpError;
   }
 }
 
@@ -197,28 +197,28 @@ export class Call {
   /** Only a wait has it. */
   abandon?: (reason: unknown, isStored: boolean) => void;
   /** What it is to its branch. */
-  readonly member: Member;
+  readonly awaitable: Awaitable;
   /** When a delay ends, in the seconds of the lease. Any other call may end at once. */
   dueAt = 0;
 
-  constructor(member: Member, use: Use, notes: Notes) {
-    const { owner: branch, origin } = member;
-    this.member = member;
+  constructor(awaitable: Awaitable, use: Use, notes: Notes) {
+    const { owner: branch, origin } = awaitable;
+    this.awaitable = awaitable;
     this.branch = branch;
     this.use = use;
     this.name = use.name;
     this.origin = origin;
     this.notes = notes;
     this.position = branch.level.latest.position;
-    this.isCompensating = branch.isCompensating && origin.run.followsCancellation;
+    this.isCompensating = branch.isCompensating && origin.syncRun.followsCancellation;
     this.promise = new Promise((resolve, reject) => {
       this.settle = (outcome): void => ("error" in outcome ? reject(outcome.error) : resolve(outcome.value));
     });
   }
 
   /** Its own, and those of the branches and checkpoints around it. */
-  get members(): Member[] {
-    return [this, ...this.branch.lineage].flatMap(({ member }) => member ?? []);
+  get enclosingAwaitables(): Awaitable[] {
+    return [this, ...this.branch.lineage].flatMap(({ awaitable }) => awaitable ?? []);
   }
 
   /** Whether its function works, or its outcome is being stored. */

@@ -4,13 +4,18 @@
  */
 
 import { promiseHooks } from "node:v8";
-import { areParallel, continued, type Strand } from "./continuations.ts";
-import { Route } from "./promise-paths.ts";
+import { areParallel, type Continuation, continued } from "./continuations.ts";
+import { PromisePath } from "./promise-paths.ts";
 
 let lastSerial = 0;
 
-/** An outcome that the agent has got, or the start of a level. */
-export class Cause {
+/**
+ * What has let the running code continue: an outcome that the agent has got, or the start of a level.
+ *
+ *     const page = await ctx.step("fetch", load); // the trigger of this call is the start of the level
+ *     await ctx.step("save", () => save(page)); // the trigger of this call is the outcome of "fetch"
+ */
+export class Trigger {
   readonly serial = ++lastSerial;
   readonly level: number;
   /** How many outcomes the level had returned. */
@@ -23,13 +28,13 @@ export class Cause {
   /** The unsettled promises that the agent has created since: work outside of checkpoints. */
   openPromises = 0;
   /** Called when code that has awaited this outcome settles a promise that a parallel chain has created. */
-  onHandover?: (creator: Strand | undefined, createdAt: number) => void;
+  onHandover?: (creator: Continuation | undefined, createdAt: number) => void;
   /** The branch that had left the call of this outcome behind. */
-  leftBy?: object;
+  leftBehindBy?: object;
   /** The error of a given-up wait that the code has got on its way here. */
-  givenUp?: Error;
+  givenUpError?: Error;
   /** Only an outcome that follows `Cancelled` has one. */
-  route?: Route;
+  promisePath?: PromisePath;
 
   constructor(level: number, position: number, name: string, followsCancellation = false) {
     this.level = level;
@@ -39,36 +44,36 @@ export class Cause {
   }
 
   /** The copy has no open promises. */
-  copy(followsCancellation = this.followsCancellation): Cause {
-    const copy = new Cause(this.level, this.position, this.name, followsCancellation);
+  copy(followsCancellation = this.followsCancellation): Trigger {
+    const copy = new Trigger(this.level, this.position, this.name, followsCancellation);
     copy.time = this.time;
     copy.onHandover = this.onHandover;
-    copy.leftBy = this.leftBy;
-    copy.givenUp = this.givenUp;
-    copy.route = this.route;
+    copy.leftBehindBy = this.leftBehindBy;
+    copy.givenUpError = this.givenUpError;
+    copy.promisePath = this.promisePath;
     return copy;
   }
 }
 
-/** The package's own work runs under it, and passes no cause on. */
-export const INTERNAL = new Cause(0, 0, "");
+/** The package's own work runs under it, and passes no trigger on. */
+export const INTERNAL = new Trigger(0, 0, "");
 
 /** Where a call is made. */
 export interface Origin {
   /** Undefined in a timer's callback. In that of a queue that tasks share, it may be of another level. */
-  awaited: Cause | undefined;
-  /** A copy of it that identifies the synchronous run of code with this call, and passes to what that run starts. */
-  run: Cause;
-  strand?: Strand;
+  awaited: Trigger | undefined;
+  /** A copy of `awaited` that all calls between the same two `await`s share. It passes to what that code starts. */
+  syncRun: Trigger;
+  continuation?: Continuation;
 }
 
 /** What is known of one promise. */
 interface Trace {
-  created: Cause;
-  /** The serial number of the newest cause at its creation. */
+  created: Trigger;
+  /** The serial number of the newest trigger at its creation. */
   createdAt: number;
-  strand: Strand | undefined;
-  settled?: Cause;
+  continuation: Continuation | undefined;
+  settled?: Trigger;
   isDerived: boolean;
   /** How often it was awaited, or its `then` was called. */
   consumers: number;
@@ -77,50 +82,50 @@ interface Trace {
   group?: Trace;
   /** How many promises have it as their `group`. */
   members: number;
-  /** The causes of the members that have settled. */
-  joined?: Cause;
+  /** The triggers of the members that have settled. */
+  joined?: Trigger;
 }
 
 const TRACE = Symbol("amas");
 type Traced = Promise<unknown> & { [TRACE]?: () => Trace };
 
-let awaited: Cause | undefined;
-let current: Cause | undefined;
-let strand: Strand | undefined;
+let awaited: Trigger | undefined;
+let current: Trigger | undefined;
+let continuation: Continuation | undefined;
 let running: Trace | undefined;
 let lastUnderived: Trace | undefined;
 let users = 0;
 let stopHooks: () => void;
 
 /** Returns a function that ends the tracking for this caller. */
-export function trackCauses(): () => void {
+export function trackTriggers(): () => void {
   if (users++ === 0) stopHooks = promiseHooks.createHook({ init, settled, before, after }) as () => void;
   return () => {
     if (--users === 0) stopHooks();
   };
 }
 
-export function withCause<Value>(cause: Cause, action: () => Value): Value {
-  const outer = { awaited, current, strand };
-  strand = continued(undefined, cause.position);
-  awaited = cause;
-  current = cause;
+export function withTrigger<Value>(trigger: Trigger, action: () => Value): Value {
+  const outer = { awaited, current, continuation };
+  continuation = continued(undefined, trigger.position);
+  awaited = trigger;
+  current = trigger;
   try {
     return action();
   } finally {
     awaited = outer.awaited;
     current = outer.current;
-    strand = outer.strand;
+    continuation = outer.continuation;
   }
 }
 
-export function currentCause(level: number): Cause | undefined {
+export function currentTrigger(level: number): Trigger | undefined {
   return current?.level === level ? current : undefined;
 }
 
-/** Continues under a copy of the cause that has no open promises. Libraries leave some that never settle. */
-export function restartCount(cause: Cause): Cause {
-  current = cause.copy();
+/** Continues under a copy of the trigger that has no open promises. Libraries leave some that never settle. */
+export function restartCount(trigger: Trigger): Trigger {
+  current = trigger.copy();
   return current;
 }
 
@@ -134,32 +139,32 @@ export function isIgnored(promise: Traced | undefined): boolean {
   return promise?.[TRACE]?.().consumers === 1;
 }
 
-/** No strand of `action` runs beside one outside it. */
-export function inNewStrand<Value>(action: () => Value): Value {
-  const outer = strand;
-  strand = outer && continued(undefined, outer.position);
+/** No continuation of `action` counts as parallel to one outside it. */
+export function inNewContinuation<Value>(action: () => Value): Value {
+  const outer = continuation;
+  continuation = outer && continued(undefined, outer.position);
   try {
     return action();
   } finally {
-    strand = outer;
+    continuation = outer;
   }
 }
 
 /** `latest` is the last outcome of the call's level. */
-export function originOfCall(latest: Cause): Origin {
-  if (current?.level !== latest.level) current = new Cause(latest.level, latest.position, "", true);
+export function originOfCall(latest: Trigger): Origin {
+  if (current?.level !== latest.level) current = new Trigger(latest.level, latest.position, "", true);
   else if (current === awaited) current = current.copy();
-  return { awaited, run: current, strand };
+  return { awaited, syncRun: current, continuation };
 }
 
-/** The cause of code that has awaited both. Nothing passes from one level to another. */
-function join(own: Cause, other: Cause | undefined): Cause {
+/** The trigger of code that has awaited both. Nothing passes from one level to another. */
+function join(own: Trigger, other: Trigger | undefined): Trigger {
   if (other?.level !== own.level) return own;
   const later = (other.position - own.position || other.serial - own.serial) > 0 ? other : own;
   const followsCancellation = own.followsCancellation || other.followsCancellation;
-  const givenUp = later.givenUp ?? own.givenUp ?? other.givenUp;
-  if (later.followsCancellation === followsCancellation && later.givenUp === givenUp) return later;
-  return Object.assign(later.copy(followsCancellation), { givenUp });
+  const givenUpError = later.givenUpError ?? own.givenUpError ?? other.givenUpError;
+  if (later.followsCancellation === followsCancellation && later.givenUpError === givenUpError) return later;
+  return Object.assign(later.copy(followsCancellation), { givenUpError });
 }
 
 function init(promise: Traced, parent: Traced | undefined): void {
@@ -170,7 +175,7 @@ function init(promise: Traced, parent: Traced | undefined): void {
   const trace = {
     created: current,
     createdAt: lastSerial,
-    strand,
+    continuation,
     isDerived: Boolean(parent),
     consumers: 0,
     members: 0,
@@ -190,17 +195,18 @@ function settled(promise: Traced): void {
   if (!trace) return;
   if (!trace.isDerived && !trace.settled) {
     trace.created.openPromises--;
-    if (current?.onHandover && areParallel(strand, trace.strand)) current.onHandover(trace.strand, trace.createdAt);
+    if (current?.onHandover && areParallel(continuation, trace.continuation))
+      current.onHandover(trace.continuation, trace.createdAt);
   }
   // `Promise.all` wraps a member that is no promise.
   if (lastUnderived === trace) lastUnderived = trace.group;
   const isGroup = running?.group === trace;
   trace.settled = join(current ?? INTERNAL, isGroup ? trace.joined : undefined);
-  const { route, level } = trace.settled;
+  const { promisePath, level } = trace.settled;
   const isOlder = !trace.isDerived && trace.created.level === level && !trace.created.followsCancellation;
-  if (route && isOlder && trace.consumers > 0) {
+  if (promisePath && isOlder && trace.consumers > 0) {
     trace.settled = trace.settled.copy();
-    trace.settled.route = new Route(route, promise, isGroup && trace.members > 1);
+    trace.settled.promisePath = new PromisePath(promisePath, promise, isGroup && trace.members > 1);
   }
   trace.parent = undefined;
   trace.group = undefined;
@@ -210,14 +216,14 @@ function before(promise: Traced): void {
   running = promise[TRACE]?.();
   awaited = running && join(running.created, running.parent?.settled);
   current = awaited;
-  strand = awaited && continued(running?.strand, awaited.position);
+  continuation = awaited && continued(running?.continuation, awaited.position);
   if (awaited && running?.group) running.group.joined = join(awaited, running.group.joined);
 }
 
 function after(): void {
   awaited = undefined;
   current = undefined;
-  strand = undefined;
+  continuation = undefined;
   running = undefined;
   lastUnderived = undefined;
 }

@@ -145,7 +145,7 @@ export class Wait implements Operation {
   }
 
   #mayHaveLost(call: Call): boolean {
-    if (!this.#conditions.topics || !call.members.some(({ mayHaveLost }) => mayHaveLost)) return false;
+    if (!this.#conditions.topics || !call.enclosingAwaitables.some(({ mayHaveLost }) => mayHaveLost)) return false;
     this.#raceEnd ??= this.#attempt.lease.elapsed + RACE_SECONDS;
     return this.#attempt.lease.elapsed < this.#raceEnd;
   }

@@ -5,7 +5,7 @@ import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
 import { Backtest } from "../replay/backtest.ts";
 import { awaitUnawaited, runBody } from "../replay/branches.ts";
 import { Slots } from "../replay/slots.ts";
-import { INTERNAL, trackCauses, withCause } from "../replay/triggers.ts";
+import { INTERNAL, trackTriggers, withTrigger } from "../replay/triggers.ts";
 import { Flusher } from "../transport/flusher.ts";
 import { renew } from "../transport/heartbeats.ts";
 import { Lease } from "../transport/lease.ts";
@@ -64,7 +64,7 @@ export class Runner {
     this.#transport = transport;
     this.#settings = settings;
     this.#progressLogger = settings.isQuiet ? null : settings.logger;
-    this.#stopTracking = trackCauses();
+    this.#stopTracking = trackTriggers();
   }
 
   get leases(): Lease[] {
@@ -79,7 +79,7 @@ export class Runner {
   run(job: Job, mayHaveExpired = false): Promise<void> {
     const attempt = new Attempt(new Lease(job, this.#transport, this.flusher), this.host);
     this.attempts.add(attempt);
-    return withCause(INTERNAL, () => this.#run(attempt, mayHaveExpired));
+    return withTrigger(INTERNAL, () => this.#run(attempt, mayHaveExpired));
   }
 
   close(): void {
@@ -98,7 +98,7 @@ export class Runner {
       const prepared = await this.#prepare(attempt);
       place = prepared;
       lease.aroundAbort = (abort): void => places.run(prepared, abort);
-      await withCause(prepared.branch.level.latest, () => this.#runAgent(prepared));
+      await withTrigger(prepared.branch.level.latest, () => this.#runAgent(prepared));
     };
     start().catch((error) => attempt.fail(error));
     try {
