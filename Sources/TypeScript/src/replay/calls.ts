@@ -7,11 +7,12 @@ import { digest } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
 import type { Thrown } from "./caught-errors.ts";
 import { type Entry, encodeNotes } from "./history.ts";
+import { restoreGivenUp } from "./message-waits.ts";
 import { watchOutcome } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
 import { PromisePath } from "./promise-paths.ts";
-import { restoreGivenUp, startAwaitable } from "./races.ts";
+import { startAwaitable } from "./races.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
 import { INTERNAL, originOfCall, Trigger, withTrigger } from "./triggers.ts";
 

@@ -1,26 +1,52 @@
 /**
- * A branch that goes on without something that it has started has left it behind, as the loser of a race. The waits for
- * a message in there are given up, so that their messages stay in the mailbox. If it was no loser, their error reaches
- * the code that has gone on, and fails the step.
+ * Finds the losers of races. The package cannot see `Promise.race`, so it uses one rule instead: when a branch makes
+ * its next call, it *leaves behind* the calls and branches that it has started earlier and that are still running.
+ *
+ *     await Promise.race([ctx.receive("reply"), ctx.delay(60)]); // the delay wins
+ *     await ctx.step("remind", remind); // leaves the `receive` behind
+ *
+ * What is left behind keeps running, but `message-waits.ts` gives up its waits for a message.
  */
 
-import { NonRetryableError } from "../errors.ts";
 import { areParallel } from "./continuations.ts";
-import { Awaitable, type Branch, type Call } from "./tree.ts";
-import { type Origin, Trigger, withTrigger } from "./triggers.ts";
+import { checkNothingGivenUp, giveUp, lostMessage } from "./message-waits.ts";
+import { Awaitable, type Branch } from "./tree.ts";
+import type { Origin, Trigger } from "./triggers.ts";
 
-/** The owner moves on with it. */
+/** Registers a new call or inner branch of `owner`, and leaves the earlier ones behind. */
 export function startAwaitable(owner: Branch, origin: Origin, isBackground = false): Awaitable {
   const awaitable = new Awaitable(owner, origin, isBackground);
   awaitable.isLeftBehind = !isBackground && isInChainLeftBehind(owner, origin);
-  moveOn(owner, origin.syncRun);
+  leaveEarlierBehind(owner, origin.syncRun);
   if (!awaitable.isLeftBehind) owner.awaitables.add(awaitable);
   return awaitable;
 }
 
 /**
- * Such a chain is an `async` function without a branch of its own, which goes on while another chain of the branch waits.
- * Either may have lost a race, so neither keeps its wait for a message.
+ * The end of a branch leaves everything behind, also what runs in the background. Without `isStored`, a wait stays
+ * pending in the cluster.
+ *
+ *     await ctx.branch("phase", async (ctx) => {
+ *       const stop = ctx.branch("stop", (ctx) => ctx.receive("stop"), { background: true });
+ *       await Promise.race([stop, ctx.delay(60)]);
+ *     }); // "stop" listens no longer
+ */
+export function endBranch(branch: Branch, trigger: Trigger, isStored: boolean): void {
+  checkNothingGivenUp(branch, trigger);
+  for (const awaitable of branch.awaitables) leaveBehind(awaitable, trigger, isStored);
+}
+
+/**
+ * A chain is an `async` function without a branch of its own. If it continues after a call that was left behind, while
+ * a parallel chain is still waiting, its next call is left behind from the start. Either chain may be the loser, so
+ * neither keeps its wait for a message.
+ *
+ *     const chain = async () => {
+ *       await ctx.delay(120, { key: "slow" });
+ *       await ctx.receive("reply"); // is given up at once
+ *     };
+ *     await Promise.race([chain(), ctx.delay(60)]);
+ *     await ctx.delay(600, { key: "next" }); // leaves "slow" behind, and is still waiting when that ends
  */
 function isInChainLeftBehind(branch: Branch, { syncRun, continuation }: Origin): boolean {
   if (syncRun.leftBehindBy !== branch) return false;
@@ -30,8 +56,12 @@ function isInChainLeftBehind(branch: Branch, { syncRun, continuation }: Origin):
   return false;
 }
 
-/** What began in the same synchronous `run` stays. */
-function moveOn(branch: Branch, syncRun: Trigger): void {
+/**
+ * Calls without an `await` between them start together, so none leaves another behind.
+ *
+ *     await Promise.all([ctx.receive("a"), ctx.receive("b")]); // both keep listening
+ */
+function leaveEarlierBehind(branch: Branch, syncRun: Trigger): void {
   checkNothingGivenUp(branch, syncRun);
   branch.lastOutcome = undefined;
   if (branch.lastSyncRun === syncRun) return;
@@ -39,17 +69,13 @@ function moveOn(branch: Branch, syncRun: Trigger): void {
   for (const awaitable of branch.awaitables) if (awaitable.mayBeInRace) leaveBehind(awaitable, syncRun, true);
 }
 
-/** Without `isStored`, a wait stays pending in the cluster. */
-export function endBranch(branch: Branch, trigger: Trigger, isStored: boolean): void {
-  checkNothingGivenUp(branch, trigger);
-  for (const awaitable of branch.awaitables) leaveBehind(awaitable, trigger, isStored);
-}
-
-/** `Promise.allSettled` or a `catch` would hide that the agent has needed the wait. */
-function checkNothingGivenUp(branch: Branch, { givenUpError }: Trigger): void {
-  if (givenUpError && !branch.lineage.some(({ awaitable }) => awaitable?.isLeftBehind)) throw givenUpError;
-}
-
+/**
+ * Fails the step if the loser has taken a message between the end of the race and now, because no code would read it.
+ *
+ *     await Promise.race([ctx.receive("reply"), ctx.delay(60)]); // the delay wins
+ *     await longWorkOutsideCheckpoints(); // the `receive` takes a message meanwhile
+ *     await ctx.step("remind", remind); // fails the step
+ */
 function leaveBehind(awaitable: Awaitable, trigger: Trigger, isStored: boolean): void {
   const { lastReceived, position, mayBeInRace } = awaitable;
   awaitable.owner.awaitables.delete(awaitable);
@@ -58,59 +84,4 @@ function leaveBehind(awaitable: Awaitable, trigger: Trigger, isStored: boolean):
     throw lostMessage(lastReceived.wait);
   }
   for (const wait of awaitable.messageWaits) giveUp(wait, isStored);
-}
-
-function giveUp(wait: Call, isStored: boolean): void {
-  const { enclosingAwaitables: awaitables, branch } = wait;
-  // A listener ends quietly with its branch.
-  if (awaitables.some(({ isLeftBehind, mayBeInRace }) => isLeftBehind && !mayBeInRace)) {
-    wait.abandon?.(undefined, isStored);
-    return;
-  }
-  const error = createGivenUpError(`the wait "${wait.use.name}"`);
-  const outermost = awaitables.findLastIndex(({ isLeftBehind }) => isLeftBehind);
-  for (const awaitable of awaitables.slice(0, outermost + 1)) awaitable.givenUpError = error;
-  const trigger = new Trigger(branch.level.id, branch.level.latest.position, "");
-  wait.awaitable.annotate(trigger);
-  withTrigger(trigger, () => wait.abandon?.(error, isStored));
-}
-
-export function givenUpDepth({ enclosingAwaitables: awaitables }: Call): number {
-  return awaitables.findLastIndex(({ givenUpError, isLeftBehind }) => givenUpError && isLeftBehind) + 1;
-}
-
-/** A replay may return the error of a race's loser before the agent has made the call that left it behind. */
-export function restoreGivenUp(call: Call, depth: number): void {
-  const error = createGivenUpError(`a wait in "${call.name}"`);
-  const awaitables = call.enclosingAwaitables.slice(0, depth);
-  for (const awaitable of [call.awaitable, ...awaitables]) awaitable.givenUpError ??= error;
-  const loser = awaitables.at(-1);
-  if (loser) loser.isLeftBehind = true;
-}
-
-export function watchMessageWait(wait: Call): void {
-  const awaitables = wait.enclosingAwaitables;
-  for (const awaitable of awaitables) awaitable.messageWaits.add(wait);
-  if (awaitables.some(({ isLeftBehind }) => isLeftBehind)) giveUp(wait, true);
-}
-
-/** Call it before the message is delivered. */
-export function noteMessage(wait: Call): void {
-  for (const awaitable of wait.enclosingAwaitables)
-    awaitable.lastReceived = { wait, position: awaitable.owner.level.latest.position + 1 };
-}
-
-function createGivenUpError(subject: string): NonRetryableError {
-  return new NonRetryableError(
-    `${subject} was given up, because another call has gone on without it. Run each parallel chain in its own ` +
-      "ctx.branch, with { background: true } if that must keep listening. To wait for the first of several, use " +
-      "ctx.select.",
-  );
-}
-
-export function lostMessage(wait: Call): NonRetryableError {
-  return new NonRetryableError(
-    `the wait "${wait.name}" has taken a message after losing a race. Use ctx.select or a timeout, ` +
-      "and resume the task from this wait to deliver the message again.",
-  );
 }

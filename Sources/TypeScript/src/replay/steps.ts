@@ -9,10 +9,10 @@ import { fromTyped, toTyped } from "../values/typed.ts";
 import type { Attempt } from "./attempt.ts";
 import { awaitUnawaited, type Body, type BranchOptions, runBody } from "./branches.ts";
 import * as calls from "./calls.ts";
+import { givenUpDepth } from "./message-waits.ts";
 import type { Key } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
-import { givenUpDepth } from "./races.ts";
 import type { Branch, Call, Level, Outcome } from "./tree.ts";
 import { withTrigger } from "./triggers.ts";
 

@@ -67,7 +67,7 @@ export class Branch {
   readonly branches = new Set<Branch>();
   /** What it has started and not yet left behind. */
   readonly awaitables = new Set<Awaitable>();
-  /** What it is to its parent. The top of the agent has none. */
+  /** This branch, or the checkpoint of a root, as its parent awaits it. The top of the agent has none. */
   readonly awaitable: Awaitable | undefined;
   /** The synchronous run of code that has made its last call. */
   lastSyncRun?: Trigger;
@@ -119,17 +119,17 @@ export class Branch {
   }
 }
 
-/** A call or an inner branch, as the branch that has started it sees it. */
+/** A call or an inner branch, as something that its owner has started and can await. `races.ts` has the rules. */
 export class Awaitable {
   readonly owner: Branch;
   readonly origin: Origin;
   /** How many outcomes the owner's level had returned when it began. */
   readonly position: number;
-  /** The open waits for a message, at any depth. */
+  /** The open waits for a message inside it, at any depth. */
   readonly messageWaits = new Set<Call>();
   /** The last wait that has taken a message, with the position that the next outcome of the owner's level then got. */
   lastReceived?: { wait: Call; position: number };
-  /** That of a checkpoint or a branch. Until the agent awaits it, it is in no race. */
+  /** The promise that the agent has got for it. A wait has none here, so it counts as awaited. */
   promise?: Promise<unknown>;
   /** The error of a wait in it that was given up, or of one that has led to it. */
   givenUpError: Error | undefined;
@@ -146,11 +146,23 @@ export class Awaitable {
     this.#isBackground = isBackground;
   }
 
+  /**
+   * A checkpoint or a branch is in no race until the agent awaits it, and never if it runs in the background.
+   *
+   *     const listener = ctx.branch("listener", (ctx) => ctx.receive("reply"));
+   *     await ctx.step("first", work);
+   *     await ctx.step("second", work); // "listener" keeps listening
+   */
   get mayBeInRace(): boolean {
     return !this.#isBackground && !isIgnored(this.promise);
   }
 
-  /** Whether its owner works on after an outcome, which may have won a race against it. */
+  /**
+   * Whether its owner is working after an outcome that may have won a race against it.
+   *
+   *     await Promise.race([ctx.receive("reply"), ctx.delay(60)]); // the delay wins
+   *     await workOutsideCheckpoints(); // the `receive` is not left behind yet, but should take no message
+   */
   get mayHaveLost(): boolean {
     return this.mayBeInRace && this.owner.isWorking;
   }
@@ -159,12 +171,13 @@ export class Awaitable {
     return this.endPosition === Infinity;
   }
 
+  /** If it has taken a message, its owner keeps it, to check at its next call that the message was not lost. */
   end(position: number): void {
     this.endPosition = position;
     if (!this.lastReceived) this.owner.awaitables.delete(this);
   }
 
-  /** Marks the trigger of the code that gets its outcome. */
+  /** Passes on to the code that gets its outcome whether it was left behind, and the error of a given-up wait. */
   annotate(outcome: Trigger): void {
     outcome.leftBehindBy = this.isLeftBehind ? this.owner : undefined;
     outcome.givenUpError ??= this.givenUpError;
@@ -196,7 +209,7 @@ export class Call {
   wasAbandoned = false;
   /** Only a wait has it. */
   abandon?: (reason: unknown, isStored: boolean) => void;
-  /** What it is to its branch. */
+  /** This call as its branch awaits it. */
   readonly awaitable: Awaitable;
   /** When a delay ends, in the seconds of the lease. Any other call may end at once. */
   dueAt = 0;
@@ -216,7 +229,7 @@ export class Call {
     });
   }
 
-  /** Its own, and those of the branches and checkpoints around it. */
+  /** Its own awaitable, and then those of the branches and checkpoints around it, from the inside. */
   get enclosingAwaitables(): Awaitable[] {
     return [this, ...this.branch.lineage].flatMap(({ awaitable }) => awaitable ?? []);
   }

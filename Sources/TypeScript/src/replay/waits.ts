@@ -7,10 +7,10 @@ import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
 import * as calls from "./calls.ts";
+import { lostMessage, noteMessage, watchMessageWait } from "./message-waits.ts";
 import type { Key } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
-import { lostMessage, noteMessage, watchMessageWait } from "./races.ts";
 import { Slots } from "./slots.ts";
 import type { Call, Level, Outcome } from "./tree.ts";
 
