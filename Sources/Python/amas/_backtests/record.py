@@ -10,7 +10,7 @@ from .._digests.inputs import ignored_by
 from .._replay.entry import Entry
 from .._replay.history import History
 from .._replay.identity import Identity, Role, Ticket
-from .._replay.marks import starts_of
+from .._replay.stored_calls import starts_of
 from .._replay.tree import Call, digest
 from ..errors import NonRetryableError
 

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 
 from .._replay.history import APPROVAL_PREFIX
 from .._replay.identity import Role
-from .._replay.marks import starts_of
 from .._replay.predecessors import MOST_PREDECESSORS
+from .._replay.stored_calls import starts_of
 from .._replay.tree import Call, digest
 from .record import RecordedCall
 

@@ -15,8 +15,8 @@ from .._output.log_buffer import LogBuffer
 from .._replay.entry import Entry
 from .._replay.history import History
 from .._replay.identity import Identity
-from .._replay.marks import Mark
 from .._replay.mismatch import describe_change
+from .._replay.stored_calls import Mark
 from .._replay.stored_path import Place, StoredPath, Survey, earliest, place_of
 from .._replay.tree import RUN_TRACK, UNKNOWN, Branch, Call, Level, digest
 from .._transport.endpoints import log

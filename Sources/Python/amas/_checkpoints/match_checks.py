@@ -1,7 +1,7 @@
 """Refuses a stored checkpoint that another version of the code may have meant for another call."""
 
 from .._digests.fingerprint import MUTATED
-from .._replay.marks import Mark
+from .._replay.stored_calls import Mark
 from .._replay.tree import Call
 from .attempt import Attempt
 from .divergence import ADVICE, Diverged, is_in_run

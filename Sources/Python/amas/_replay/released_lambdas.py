@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable
 
 from .identity import Identity
-from .marks import Mark
+from .stored_calls import Mark
 from .tree import Branch, Call
 
 

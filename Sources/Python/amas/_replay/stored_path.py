@@ -13,8 +13,8 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from .history import History
-from .marks import Mark, Marks, starts_of
 from .released_lambdas import ReleasedLambdas
+from .stored_calls import Mark, Marks, starts_of
 from .tree import RUN_TRACK, Branch, Call, Level, handled_error
 
 
