@@ -13,7 +13,7 @@ TOPIC: str = "left over"
 
 def store_left_over(attempt: Attempt) -> None:
     with attempt.lease.lock:
-        names = [mark.name for mark in attempt.guard.path.marks() if not mark.is_reached]
+        names = [stored.name for stored in attempt.guard.path.stored_calls() if not stored.is_reached]
     if names:
         # A task at its checkpoint limit must still complete.
         with contextlib.suppress(NonRetryableError):

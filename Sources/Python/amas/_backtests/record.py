@@ -135,7 +135,9 @@ class Record:
         recorded = RecordedCall(entry, entry.identity, is_left_over, details=details)
         notes = entry.identity.notes
         # The last attempt may have skipped the enclosing checkpoint, and then does not know what is left in it.
-        recorded.is_left_over |= bool(entry.identity.prefix and notes.cause and notes.cause not in self._errors)
+        recorded.is_left_over |= bool(
+            entry.identity.prefix and notes.error_source and notes.error_source not in self._errors
+        )
         self._by_kind[_kind_of(entry.identity)].append(recorded)
         self._masks[_kind_of(entry.identity)].add(ignored_by(notes.inputs))
         self._offer(recorded)

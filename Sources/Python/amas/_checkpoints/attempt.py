@@ -99,9 +99,9 @@ class Attempt:
             version=self.guard.version,
             seconds=int(self.lease.elapsed()),
             is_unwinding=error is not None,
-            cause=digest(source.name) if source else "",
+            error_source=digest(source.name) if source else "",
             is_framework=is_framework,
-            track=branch.follower.track if branch.scope else None,
+            timeline=branch.timeline_owner.timeline if branch.scope else None,
         )
 
     def is_replaying(self, branch: Branch) -> bool:

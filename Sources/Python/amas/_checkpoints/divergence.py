@@ -1,7 +1,7 @@
 """Stops a replay that has left the stored path, before it does anything new.
 
 Unchanged code can reach everything that is stored without finishing a new call, because the earlier attempts did. So a
-new call waits while other branches replay, and has diverged if marks remain ahead of it.
+new call waits while other branches replay, and has diverged if stored calls remain ahead of it.
 """
 
 import contextlib
@@ -16,9 +16,9 @@ from .._replay.entry import Entry
 from .._replay.history import History
 from .._replay.identity import Identity
 from .._replay.mismatch import describe_change
-from .._replay.stored_calls import Mark
+from .._replay.stored_calls import StoredCall
 from .._replay.stored_path import Place, StoredPath, Survey, earliest, place_of
-from .._replay.tree import RUN_TRACK, UNKNOWN, Branch, Call, Level, digest
+from .._replay.tree import RUN_TIMELINE, UNKNOWN, Branch, Call, Level, digest
 from .._transport.endpoints import log
 from .._transport.lease import Lease
 from ..errors import Interrupted, NonRetryableError
@@ -27,7 +27,7 @@ from .holding import Delays, Stall, hold, hold_async
 
 # How long a new call waits for a replay that gets no further. It exceeds a call's waits for its name and its turn.
 STALL_SECONDS: float = 5
-# The same before it fails, if a branch that sleeps or works could still reach the mark.
+# The same before it fails, if a branch that sleeps or works could still reach the stored call.
 LONG_STALL_SECONDS: float = 20
 # How much later than in the first run a timeout may come.
 TIMEOUT_MARGIN_SECONDS: float = 3
@@ -55,13 +55,14 @@ class Action:
     ends_attempt: bool = False
     call: Call | None = None
 
-    def only(self, condition: Callable[[Mark], bool]) -> "Action":
+    def only(self, condition: Callable[[StoredCall], bool]) -> "Action":
         return replace(self, place=self.place.only(condition))
 
-    def describe_divergence(self, mark: Mark) -> str:
-        if self.call and self.call.predecessor and self.call.predecessor is mark.identity and not mark.is_approval:
-            return f"the replay has diverged: {describe_change(self.call, self.call.predecessor, mark.describe())}"
-        return f"the replay has diverged: it got to {self.description} without reaching {mark.describe()}."
+    def describe_divergence(self, stored: StoredCall) -> str:
+        call = self.call
+        if call and call.removed_call and call.removed_call is stored.identity and not stored.is_approval:
+            return f"the replay has diverged: {describe_change(call, call.removed_call, stored.describe())}"
+        return f"the replay has diverged: it got to {self.description} without reaching {stored.describe()}."
 
 
 class GuardedAttempt(Protocol):
@@ -91,14 +92,14 @@ class Guard:
         self.has_read_cancellation: bool = False
         self.version: str = digest(attempt.lease.version) if attempt.lease.version else ""
         self._attempt: GuardedAttempt = attempt
-        # The waiting actions that have marks ahead of them.
+        # The waiting actions that have stored calls ahead of them.
         self._suspects: set[Action] = set()
         # The waiting new calls that equal a stored one. They diverge unless another branch reaches that.
         self._repetitions: dict[Call, Action] = {}
         # The approval requests that could not wait. The other branches replay until these are decided.
         self.deferred: set[Action] = set()
-        # The actions that went on although a mark was ahead. Another branch may yet reach that mark.
-        self._suspicions: dict[Mark, Action] = {}
+        # The actions that went on although a stored call was ahead. Another branch may yet reach it.
+        self._suspicions: dict[StoredCall, Action] = {}
         self._has_warned: bool = False
         self._has_stalled: bool = False
         # The observations are shared by all waiting calls, and valid for one state of the attempt.
@@ -114,7 +115,7 @@ class Guard:
         """Running a failed, reserved or unfinished checkpoint again is nothing new."""
         if call.entry:
             self._refuse_doubtful_lambda(call.branch, max(call.passed, call.entry.sequence))
-        if self.path.has_marks_inside(call):
+        if self.path.has_stored_calls_inside(call):
             return
         if not call.entry:
             yield from self.check_new_call(call, may_wait, takes_message)
@@ -144,7 +145,7 @@ class Guard:
         action = Action(f"the new call {call.name!r}{site}", place, call.options.name, ends_attempt, call)
         is_run_call = is_in_run(call.branch) or (notes.is_framework and any(map(is_in_run, call.branch.lineage())))
         if is_run_call or ((self.is_strict or takes_message) and not self.has_read_cancellation):
-            if may_wait and call.has_key and self._repeated_mark(call):
+            if may_wait and call.has_key and self._repeated_stored_call(call):
                 self._repetitions[call] = action
             try:
                 yield from self._enforce(action, may_wait)
@@ -153,14 +154,14 @@ class Guard:
             return
         if notes.is_framework:
             # It may be a stored run or tool under another name.
-            yield from self._enforce(action.only(lambda mark: _may_be_renamed(mark, call)), may_wait)
+            yield from self._enforce(action.only(lambda stored: _may_be_renamed(stored, call)), may_wait)
         if self._suspect(action):
-            call.identity = call.identity._replace(notes=notes._replace(is_stray=True))
+            call.identity = call.identity._replace(notes=notes._replace(is_out_of_order=True))
 
     def check_end(self, branch: Branch, description: str, may_wait: bool) -> Delays:
         """For the end of the agent or of a framework's run."""
         self._refuse_doubtful_lambda(branch, branch.passed)
-        if self.path.has_tracks(branch.level):
+        if self.path.has_timelines(branch.level):
             action = Action(description, place_of(branch, branch.passed, is_unwinding=False))
             if is_in_run(branch) or (self.is_strict and not self.has_read_cancellation):
                 yield from self._decide(action, may_wait)
@@ -169,7 +170,7 @@ class Guard:
 
     def check_return(self, call: Call, may_wait: bool) -> Delays:
         """Once an unfinished checkpoint is stored, nothing would protect the calls that have moved out of it."""
-        if call.level and self.path.has_tracks(call.level):
+        if call.level and self.path.has_timelines(call.level):
             root = call.level.root
             action = Action(f"the end of checkpoint {call.name!r}", place_of(root, root.passed, is_unwinding=False))
             yield from self._decide(action.only(self.is_from_other_version), may_wait)
@@ -194,15 +195,15 @@ class Guard:
             yield stall.next_delay()
         # The first branch to go on decides for all, or it could act before another one fails.
         for call, action in self._repetitions.copy().items():
-            if mark := self._repeated_mark(call):
-                self._attempt.suspend(Diverged(f"{action.describe_divergence(mark)} {ADVICE}"))
+            if stored := self._repeated_stored_call(call):
+                self._attempt.suspend(Diverged(f"{action.describe_divergence(stored)} {ADVICE}"))
 
     def is_any_branch_replaying(self) -> bool:
         with self._attempt.lease.lock:
             if self.path.is_entering_checkpoint() and not self._attempt.lease.is_dry:
                 return True
             levels = [self._attempt.top, *(call.level for call in self._attempt.running if call.level)]
-            return any(self.path.has_tracks(level) and self.survey(level).is_replaying for level in levels)
+            return any(self.path.has_timelines(level) and self.survey(level).is_replaying for level in levels)
 
     def survey(self, level: Level) -> Survey:
         """The caller holds the attempt's lock."""
@@ -214,23 +215,23 @@ class Guard:
         return self._surveys[level]
 
     def report_suspicions(self, is_cut_short: bool = False) -> None:
-        """Reports the attempt's first divergence that went on. Call it once no branch can reach its mark.
+        """Reports the attempt's first divergence that went on. Call it once no branch can reach its stored call.
 
-        If branches may have been stopped in the middle of their replay, it leaves out the marks that they could reach.
+        If branches may have been stopped in the middle of their replay, it leaves out what they could reach.
         """
         lease = self._attempt.lease
         with lease.lock:
-            marks = (mark for mark in self._suspicions if not mark.is_reached)
+            ahead = (stored for stored in self._suspicions if not stored.is_reached)
             if is_cut_short:
-                marks = (mark for mark in marks if _is_exclusive(mark, self._suspicions[mark].place.branch))
-            mark = next(marks, None)
-            if not mark or self._has_warned:
+                ahead = (stored for stored in ahead if _is_exclusive(stored, self._suspicions[stored].place.branch))
+            stored = next(ahead, None)
+            if not stored or self._has_warned:
                 return
             self._has_warned = True
         reason = "it is being cancelled" if self.is_strict else "its worker has no version; set Worker(version=...)"
         message = (
-            f"{self._suspicions[mark].describe_divergence(mark)} The agent's code may have changed, and an effect may "
-            f"be repeated. The step goes on because {reason}."
+            f"{self._suspicions[stored].describe_divergence(stored)} The agent's code may have changed, and an effect "
+            f"may be repeated. The step goes on because {reason}."
         )
         log.warning("agent %s on %s: %s", lease.job["agent"], lease.job["task_id"], message)
         record = logging.LogRecord(log.name, logging.WARNING, "", 0, message, None, None)
@@ -242,10 +243,10 @@ class Guard:
     async def hold_async(self, delays: Delays) -> None:
         await hold_async(self._attempt.activity, delays)
 
-    def is_from_other_version(self, mark: Mark) -> bool:
-        return self.is_strict and mark.identity is not None and mark.notes.version != self.version
+    def is_from_other_version(self, stored: StoredCall) -> bool:
+        return self.is_strict and stored.identity is not None and stored.notes.version != self.version
 
-    def has_moved(self, stored: Entry | Mark | None) -> bool:
+    def has_moved(self, stored: Entry | StoredCall | None) -> bool:
         """Whether a worker that had a version, and another one, has stored it."""
         identity = stored.identity if stored else None
         return self.is_strict and identity is not None and identity.notes.version not in ("", self.version)
@@ -255,14 +256,14 @@ class Guard:
             return
         with self._attempt.lease.lock:
             call = self.path.released_lambdas.doubtful_call(branch, passed)
-        if call and (mark := self.path.mark_of(call)) and mark.identity:
-            self.refuse_match(call, mark, mark.identity)
+        if call and (stored := self.path.stored_call_of(call)) and stored.identity:
+            self.refuse_match(call, stored, stored.identity)
 
-    def refuse_match(self, call: Call, mark: Mark, stored: Identity) -> NoReturn:
-        problem = describe_change(call, stored, mark.describe())
+    def refuse_match(self, call: Call, stored: StoredCall, identity: Identity) -> NoReturn:
+        problem = describe_change(call, identity, stored.describe())
         self._attempt.suspend(Diverged(f"the replay has diverged: {problem} {ADVICE}"))
 
-    def _repeated_mark(self, call: Call) -> Mark | None:
+    def _repeated_stored_call(self, call: Call) -> StoredCall | None:
         """An equal checkpoint that the matcher has left to another branch, which the new code may not have."""
         with self._attempt.lease.lock:
             return earliest(filter(self.has_moved, self.path.unreached_twins(call)))
@@ -270,13 +271,13 @@ class Guard:
     def _suspect(self, action: Action) -> bool:
         level = action.place.branch.level
         with self._attempt.lease.lock:
-            marks = self.survey(level).expected(action.place)
-            mark = next(marks, None) if level.is_parallel else earliest(marks)
-            if mark and len(self._suspicions) < MOST_SUSPICIONS:
-                self._suspicions.setdefault(mark, action)
-        if mark and not action.place.branch.path and self._attempt.activity.is_sequential:
+            stored_calls = self.survey(level).expected(action.place)
+            stored = next(stored_calls, None) if level.is_parallel else earliest(stored_calls)
+            if stored and len(self._suspicions) < MOST_SUSPICIONS:
+                self._suspicions.setdefault(stored, action)
+        if stored and not action.place.branch.path and self._attempt.activity.is_sequential:
             self.report_suspicions()
-        return bool(mark)
+        return bool(stored)
 
     def _enforce(self, action: Action, may_wait: bool) -> Delays:
         yield from self._decide(action, may_wait)
@@ -285,12 +286,12 @@ class Guard:
         if may_wait and self.is_strict:
             for delay in self.await_other_branches():
                 yield delay
-                # They may have left marks to this branch.
+                # They may have left stored calls to this branch.
                 if self._has(Survey.expected, action):
                     yield from self._decide(action, may_wait)
 
     def _decide(self, action: Action, may_wait: bool) -> Delays:
-        """Returns once no mark is ahead of the action, or fails the step."""
+        """Returns once no stored call is ahead of the action, or fails the step."""
         stall = Stall(self.path, self._attempt.activity)
         try:
             while self._has(Survey.expected, action) or self._may_have_been_joined(action, stall):
@@ -334,10 +335,10 @@ class Guard:
         if not self._attempt.activity.has_timer():
             return False
         with self._attempt.lease.lock:
-            mark = earliest(self.survey(action.place.branch.level).expected(action.place))
-        if not mark or self.is_from_other_version(mark):
+            stored = earliest(self.survey(action.place.branch.level).expected(action.place))
+        if not stored or self.is_from_other_version(stored):
             return False
-        return stall.seconds < mark.notes.seconds + TIMEOUT_MARGIN_SECONDS
+        return stall.seconds < stored.notes.seconds + TIMEOUT_MARGIN_SECONDS
 
     def _is_overdue(self, action: Action, stall: Stall) -> bool:
         branch = action.place.branch
@@ -350,15 +351,15 @@ class Guard:
         is_alone = self._has(Survey.own, action) and not _may_share_work(branch)
         return is_alone and not is_working
 
-    def _has(self, marks: Callable[[Survey, Place], Iterator[Mark]], action: Action) -> bool:
+    def _has(self, stored_calls: Callable[[Survey, Place], Iterator[StoredCall]], action: Action) -> bool:
         with self._attempt.lease.lock:
-            return any(marks(self.survey(action.place.branch.level), action.place))
+            return any(stored_calls(self.survey(action.place.branch.level), action.place))
 
-    def _fail_if(self, marks: Callable[[Survey, Place], Iterator[Mark]], action: Action) -> None:
+    def _fail_if(self, stored_calls: Callable[[Survey, Place], Iterator[StoredCall]], action: Action) -> None:
         with self._attempt.lease.lock:
-            mark = earliest(marks(self.path.survey(action.place.branch.level), action.place))
-        if mark:
-            self._attempt.suspend(Diverged(f"{action.describe_divergence(mark)} {ADVICE}"))
+            stored = earliest(stored_calls(self.path.survey(action.place.branch.level), action.place))
+        if stored:
+            self._attempt.suspend(Diverged(f"{action.describe_divergence(stored)} {ADVICE}"))
 
     def _is_blocked(self) -> bool:
         """Whether no branch can get further by itself. That reads every task, so waiting calls share a no."""
@@ -372,11 +373,11 @@ class Guard:
 
 
 def is_in_run(branch: Branch) -> bool:
-    return branch.follower.track.startswith(RUN_TRACK)
+    return branch.timeline_owner.timeline.startswith(RUN_TIMELINE)
 
 
-def _may_be_renamed(mark: Mark, call: Call) -> bool:
-    return mark.is_framework and bool(mark.identity and mark.identity.base != call.identity.base)
+def _may_be_renamed(stored: StoredCall, call: Call) -> bool:
+    return stored.is_framework and bool(stored.identity and stored.identity.base != call.identity.base)
 
 
 def _peers(branch: Branch) -> Iterator[Branch]:
@@ -389,7 +390,7 @@ def _may_share_work(branch: Branch) -> bool:
     return branch.path == UNKNOWN or any(not peer.is_finished for peer in _peers(branch))
 
 
-def _is_exclusive(mark: Mark, branch: Branch) -> bool:
-    """Whether no other branch could have reached the mark."""
+def _is_exclusive(stored: StoredCall, branch: Branch) -> bool:
+    """Whether no other branch could have reached the stored call."""
     has_stopped_peer = any(peer.has_failed for peer in _peers(branch))
-    return mark.track == branch.track and not has_stopped_peer and not _may_share_work(branch)
+    return stored.timeline == branch.timeline and not has_stopped_peer and not _may_share_work(branch)

@@ -28,7 +28,7 @@ class DryReplay:
             self._remarks.append(text)
 
     def stop_before(self, call: Call, may_wait: bool) -> Delays:
-        if self._guard.path.has_marks_inside(call):
+        if self._guard.path.has_stored_calls_inside(call):
             self.remark(f"The calls inside the unfinished checkpoint {call.name!r} were not checked.")
         yield from self.stop(may_wait)
 
@@ -41,7 +41,7 @@ class DryReplay:
         self._attempt.suspend(PathEnded())
 
     def stop_before_model_call(self) -> NoReturn:
-        """Blocks. The call's branch is not known, so any remaining mark may depend on its response."""
+        """Blocks. The call's branch is not known, so any remaining stored call may depend on its response."""
         self._guard.hold(self._guard.await_other_branches())
         if not self._guard.is_any_branch_replaying():
             self._attempt.suspend(PathEnded())
@@ -53,10 +53,10 @@ class DryReplay:
         )
 
     def summary(self) -> str:
-        marks = [mark for mark in self._guard.path.marks() if mark.is_required]
-        reached = sum(mark.is_reached for mark in marks)
-        counts = f"The replay reached {reached} of {len(marks)} stored checkpoints, waits and approvals."
-        if left := [repr(mark.name) for mark in marks if not mark.is_reached and not mark.prefix]:
+        stored_calls = [stored for stored in self._guard.path.stored_calls() if stored.is_required]
+        reached = sum(stored.is_reached for stored in stored_calls)
+        counts = f"The replay reached {reached} of {len(stored_calls)} stored checkpoints, waits and approvals."
+        if left := [repr(stored.name) for stored in stored_calls if not stored.is_reached and not stored.prefix]:
             names = ", ".join(left[:MOST_REMARKS]) + (" and more" if len(left) > MOST_REMARKS else "")
             counts += f" It did not reach {names}; later code that does their work in other calls would repeat it."
         return " ".join([counts, *self._remarks])

@@ -51,7 +51,7 @@ class Patches:
         return True
 
     def _is_on_stored_path(self, branch: Branch) -> bool:
-        place = place_of(branch, branch.follower.passed, is_unwinding=handled_error(branch) is not None)
+        place = place_of(branch, branch.timeline_owner.passed, is_unwinding=handled_error(branch) is not None)
         with self._attempt.lease.lock:
             survey = self._attempt.guard.path.survey(branch.level)
             return any(itertools.chain(survey.expected(place), survey.of_ancestors(place)))

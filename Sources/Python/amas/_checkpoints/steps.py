@@ -285,7 +285,7 @@ class Steps:
         level = call.branch.level
         call.started_seconds = self._attempt.lease.elapsed()
         if call.entry:
-            call.branch.has_diverged = True
+            call.branch.has_rerun_call = True
         elif call.has_key and not cancellation.applies_to(call):
             is_reordered = bool(level.checkpoints and level.checkpoints.is_reordered)
             # With a version, code that renames the call after a crash must notice that its key may have been used.
@@ -336,7 +336,7 @@ class Steps:
             self._attempt.lease.check()
             if call.is_spoiled:
                 raise Interrupted("the step continues in a later claim")
-            if error is None and call.level and self._attempt.guard.path.has_tracks(call.level):
+            if error is None and call.level and self._attempt.guard.path.has_timelines(call.level):
                 yield None
                 self._attempt.guard.hold(self._attempt.guard.check_return(call, not is_on_event_loop()))
             self._attempt.stream.check_replay(call, has_returned=error is None)

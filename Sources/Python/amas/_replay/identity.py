@@ -42,13 +42,13 @@ class Notes(NamedTuple):
     # True if the call was made while an exception was being handled.
     is_unwinding: bool = False
     # A digest of the name of the checkpoint that has raised that exception, if any.
-    cause: str = ""
+    error_source: str = ""
     # True if an adapter has made it.
     is_framework: bool = False
     # True if it ran although its replay had diverged.
-    is_stray: bool = False
-    # Inside `ctx.branch`: the track of the task or thread.
-    track: str | None = None
+    is_out_of_order: bool = False
+    # Inside `ctx.branch`: the timeline of the task or thread.
+    timeline: str | None = None
     # True if another version has begun the call.
     is_inherited: bool = False
     # The rest is only in recorded tasks. This is a digest of all arguments.
@@ -101,8 +101,8 @@ class Identity(NamedTuple):
     notes: Notes = NO_NOTES
 
     @property
-    def track(self) -> str:
-        return self.path if self.notes.track is None else self.notes.track
+    def timeline(self) -> str:
+        return self.path if self.notes.timeline is None else self.notes.timeline
 
     def to_text(self) -> str:
         """The prefix and the base are the start of the stored name, so their lengths are enough."""
@@ -112,8 +112,8 @@ class Identity(NamedTuple):
         if self.source:
             fields.append(self.source)
         text = encode([FORMAT, len(self.prefix), len(self.base), *fields])
-        if len(text) > CALL_BYTES and (self.notes.track or self.notes.arguments):
-            return self._replace(notes=self.notes._replace(track=None, arguments="")).to_text()
+        if len(text) > CALL_BYTES and (self.notes.timeline or self.notes.arguments):
+            return self._replace(notes=self.notes._replace(timeline=None, arguments="")).to_text()
         if len(text) > CALL_BYTES and self.notes.after:
             return self._replace(notes=self.notes._replace(after=self.notes.after.partition(" ")[2])).to_text()
         return text.decode()

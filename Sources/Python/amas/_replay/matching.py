@@ -137,7 +137,7 @@ class Matcher:
             if _identity(entry).digests == call.identity.digests:
                 return entry
         # The second try of a retry loop must not leave its key to the next item, which only looks the same.
-        is_stale = call.branch.has_diverged and call.identity.occurrence > 1
+        is_stale = call.branch.has_rerun_call and call.identity.occurrence > 1
         return next((entry for entry in entries if not (is_stale and entry.is_pending)), None)
 
     def _resolve_own(self, call: Call, own: Entry, may_wait: bool) -> bool:
@@ -171,7 +171,7 @@ class Matcher:
         return self._allocate(call)
 
     def _resolve_position(self, call: Call, slot: Entry, may_wait: bool) -> bool:
-        if slot.is_pending and call.branch.has_diverged and not self._is_only(slot):
+        if slot.is_pending and call.branch.has_rerun_call and not self._is_only(slot):
             return self._allocate(call)
         if may_wait and (self._is_contested(slot, call) or self._may_belong_to_later_branch(slot, call)):
             return False
@@ -266,7 +266,7 @@ class Matcher:
     def _take(self, call: Call, entry: Entry, is_guess: bool = False) -> bool:
         stored = _identity(entry)
         if self._was_removed(entry, call):
-            call.predecessor = stored
+            call.removed_call = stored
             return self._allocate(call)
         if self._was_for_other_message(entry, call):
             return self._allocate(call)
@@ -274,7 +274,7 @@ class Matcher:
             if self._uses[stored.base] == 1 and self._is_only(entry):
                 self._matched_by_name[stored.base] = call
                 call.is_matched_by_name = True
-            elif entry.is_pending and any(branch.has_diverged for branch in call.branch.lineage()):
+            elif entry.is_pending and any(branch.has_rerun_call for branch in call.branch.lineage()):
                 # An earlier function has run again, so this call may rightly be another one.
                 return self._allocate(call)
             else:

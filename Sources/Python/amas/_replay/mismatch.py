@@ -31,7 +31,7 @@ def describe_change(call: Call, stored: Identity, title: str) -> str:
     """For a call that the matcher has given a checkpoint of another version. `title` names that checkpoint."""
     if call.identity.notes.is_framework or not call.has_key:
         return f"{call.identity.describe()} has another input than {title}, and may be another call."
-    has_other_arguments = call.is_matched_by_name or call.predecessor
+    has_other_arguments = call.is_matched_by_name or call.removed_call
     changed = difference(call, stored) if has_other_arguments else "its function or the objects that it passes"
     verb = "differs" if has_other_arguments or stored.notes.code else "may differ"
     return (

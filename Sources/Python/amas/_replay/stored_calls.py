@@ -1,4 +1,4 @@
-"""Turns a step's history into marks: the checkpoints, waits and approvals that a replay is expected to reach."""
+"""Turns a step's history into stored calls: the checkpoints, waits and approvals that a replay is expected to reach."""
 
 import re
 from collections.abc import Iterator
@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from .entry import Entry
 from .history import History
 from .identity import NO_NOTES, Identity, Notes
-from .tree import RUN_TRACK, digest
+from .tree import RUN_TIMELINE, digest
 
 # The path of a part of a framework's run is a digest without a number.
 _PART_PATH: re.Pattern[str] = re.compile(r"\.[0-9a-f]{10}")
@@ -16,13 +16,13 @@ _WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select|delay|join|decision
 
 
 @dataclass(eq=False, slots=True)
-class Mark:
+class StoredCall:
     name: str
     identity: Identity | None
     sequence: int
-    # The level that it belongs to, and its track there.
+    # The level that it belongs to, and its timeline there.
     prefix: str
-    track: str
+    timeline: str
     # False if leaving it can repeat no effect, as for a checkpoint that has failed without using its key.
     is_required: bool = False
     is_approval: bool = False
@@ -44,12 +44,12 @@ class Mark:
         return f"the stored {kind} {self.name!r}{site}"
 
 
-class Marks:
+class StoredCalls:
     """Leaves out what is nested in a finished checkpoint, because no replay calls that function."""
 
     def __init__(self, history: History) -> None:
-        self.checkpoints: dict[str, Mark] = {}
-        self.approvals: dict[str, Mark] = {}
+        self.checkpoints: dict[str, StoredCall] = {}
+        self.approvals: dict[str, StoredCall] = {}
         self._entries: dict[str, Entry] = history.checkpoints.entries
         self._stored_errors: set[str] = {digest(entry.name) for entry in self._entries.values() if entry.error}
         for entry in self._entries.values():
@@ -61,38 +61,40 @@ class Marks:
     def _add_entry(self, entry: Entry) -> None:
         if entry.content.get("discarded") or self._is_in_finished_checkpoint(entry.name, entry.identity):
             return
-        mark = self._checkpoint(entry.name)
-        mark.is_message = not entry.is_pending and bool(entry.identity and _MESSAGE_WAIT.search(entry.identity.base))
-        self._extend(mark, entry.sequence, _is_required(entry))
+        stored = self._checkpoint(entry.name)
+        stored.is_message = not entry.is_pending and bool(entry.identity and _MESSAGE_WAIT.search(entry.identity.base))
+        self._extend(stored, entry.sequence, _is_required(entry))
 
     def _add_approval(self, name: str, identity: Identity | None, sequence: int) -> None:
         if not self._is_in_finished_checkpoint(name, identity):
-            mark = self.approvals[name] = self._new_mark(name, identity)
-            mark.is_approval = True
-            self._extend(mark, sequence, is_required=True)
+            stored = self.approvals[name] = self._new_stored_call(name, identity)
+            stored.is_approval = True
+            self._extend(stored, sequence, is_required=True)
 
-    def _extend(self, mark: Mark, sequence: int, is_required: bool) -> None:
+    def _extend(self, stored: StoredCall, sequence: int, is_required: bool) -> None:
         """An unfinished checkpoint stands for all that is stored inside it, even if it has no entry itself."""
-        mark.sequence = max(mark.sequence, sequence)
-        mark.is_required |= is_required
-        if mark.prefix:
-            self._extend(self._checkpoint(mark.prefix[:-1]), sequence, is_required)
+        stored.sequence = max(stored.sequence, sequence)
+        stored.is_required |= is_required
+        if stored.prefix:
+            self._extend(self._checkpoint(stored.prefix[:-1]), sequence, is_required)
 
-    def _checkpoint(self, name: str) -> Mark:
+    def _checkpoint(self, name: str) -> StoredCall:
         if name not in self.checkpoints:
             entry = self._entries.get(name)
-            self.checkpoints[name] = self._new_mark(name, entry.identity if entry else None)
+            self.checkpoints[name] = self._new_stored_call(name, entry.identity if entry else None)
         return self.checkpoints[name]
 
-    def _new_mark(self, name: str, identity: Identity | None) -> Mark:
+    def _new_stored_call(self, name: str, identity: Identity | None) -> StoredCall:
         if not identity:
-            return Mark(name, None, 0, prefix=name[: name.rfind("/") + 1], track="")
-        mark = Mark(name, identity, 0, identity.prefix, identity.track, is_framework=identity.notes.is_framework)
-        mark.is_unwinding = identity.notes.is_unwinding and identity.notes.cause not in self._stored_errors
+            return StoredCall(name, None, 0, prefix=name[: name.rfind("/") + 1], timeline="")
+        stored = StoredCall(
+            name, identity, 0, identity.prefix, identity.timeline, is_framework=identity.notes.is_framework
+        )
+        stored.is_unwinding = identity.notes.is_unwinding and identity.notes.error_source not in self._stored_errors
         if _PART_PATH.fullmatch(identity.path):
-            mark.track = RUN_TRACK + self._run_of(identity)
-            mark.is_framework = True
-        return mark
+            stored.timeline = RUN_TIMELINE + self._run_of(identity)
+            stored.is_framework = True
+        return stored
 
     def _run_of(self, part: Identity) -> str:
         """A part's name starts with that of its run, whose first checkpoint has its own name as its value."""

@@ -25,8 +25,8 @@ from .predecessors import Predecessor, Predecessors, merged
 
 # The path of the threads and tasks whose start was not observed.
 UNKNOWN: str = "?"
-# Starts the track of a framework's run.
-RUN_TRACK: str = "run "
+# Starts the timeline of a framework's run.
+RUN_TIMELINE: str = "run "
 PATH_CHARACTERS: int = 160
 MOST_CONTEXTS: int = 16
 # A logical clock that orders the events of this process.
@@ -72,8 +72,8 @@ class Level:
         self.root.is_compensating = bool(call and call.is_compensation)
         self.root.predecessors = call.predecessors if call else ()
         self.branches: dict[str, Branch] = {"": self.root}
-        # The branches that follow a track of the stored path, by its name.
-        self.followers: dict[str, Branch] = {"": self.root}
+        # The branches that follow a timeline of the stored path, by its name.
+        self.timeline_owners: dict[str, Branch] = {"": self.root}
         # These are created by the first call, because most checkpoints have none inside.
         self.checkpoints: CallMatcher | None = None
         self.approvals: CallMatcher | None = None
@@ -97,7 +97,7 @@ class Level:
 
     def unknown_branch(self) -> "Branch":
         if UNKNOWN not in self.branches:
-            self.followers[UNKNOWN] = self.branches.setdefault(UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN))
+            self.timeline_owners[UNKNOWN] = self.branches.setdefault(UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN))
         return self.branches[UNKNOWN]
 
 
@@ -148,7 +148,7 @@ class Branch:
         # True once it knows that the task is cancelled. Its checkpoints then run again.
         self.is_compensating: bool = False
         # True once a call has run again that had no value. The later calls may differ from the stored ones.
-        self.has_diverged: bool = False
+        self.has_rerun_call: bool = False
         # The call that waits for other branches: for its name, or for its turn to return.
         self.waiting: Call | None = None
         self.counts: dict[Hashable, int] = {}
@@ -163,9 +163,9 @@ class Branch:
         self.origin: str = ""
         # What `ctx.branch` puts before the names of its calls.
         self.scope: str = ""
-        # True for a block of `ctx.branch` or a part of a run, which continues its parent's track.
+        # True for a block of `ctx.branch` or a part of a run, which continues its parent's timeline.
         self.is_block: bool = False
-        self.track: str = path
+        self.timeline: str = path
         # The latest sequence that it or a finished descendant has passed. Anything new counts as infinity.
         self.passed: float = 0
         # The same, with its running descendants.
@@ -175,20 +175,20 @@ class Branch:
         # What its ancestors had passed when it started.
         self.passed_above: float = 0
         self.has_passed_call: bool = False
-        self.follows_other_track: bool = False
+        self.replays_other_timeline: bool = False
         # True if its latest call ran although the replay had diverged.
-        self.has_strayed: bool = False
+        self.is_out_of_order: bool = False
         # The exception that was being handled when it was started.
         self.handled_error: BaseException | None = None
         # Only a recorded task has them.
         self.predecessors: Predecessors = parent.predecessors if parent else ()
 
     @property
-    def follower(self) -> "Branch":
-        """The branch whose track this one's calls are on."""
+    def timeline_owner(self) -> "Branch":
+        """The branch whose timeline this one's calls are on."""
         if self.path == UNKNOWN:
-            return self.level.followers.get(UNKNOWN, self)
-        return self.parent.follower if self.is_block and self.parent else self
+            return self.level.timeline_owners.get(UNKNOWN, self)
+        return self.parent.timeline_owner if self.is_block and self.parent else self
 
     @property
     def is_finished(self) -> bool:
@@ -200,15 +200,15 @@ class Branch:
             self._is_finished = is_finished
             if self.has_passed_call:
                 self.note_passed(self.passed)
-            self.follow(self.predecessors)
+            self.add_predecessors(self.predecessors)
 
-    def follow(self, predecessors: Predecessors) -> None:
+    def add_predecessors(self, predecessors: Predecessors) -> None:
         """A finished branch passes them on to its parent. The caller holds the attempt's lock."""
         if not predecessors or self.path == UNKNOWN:
             return
         self.predecessors = merged(self.predecessors, predecessors)
         if self.is_finished and self.parent and self.parent.level is self.level:
-            self.parent.follow(predecessors)
+            self.parent.add_predecessors(predecessors)
 
     def note_passed(self, sequence: float, is_own: bool = True) -> None:
         """The caller holds the attempt's lock."""
@@ -217,7 +217,7 @@ class Branch:
             self.passed = max(self.passed, sequence)
             self.has_passed_call = True
         if self.parent and self.parent.level is self.level:
-            self.parent.follower.note_passed(sequence, is_own and self.is_finished)
+            self.parent.timeline_owner.note_passed(sequence, is_own and self.is_finished)
 
     def count(self, key: Hashable) -> int:
         """Numbers the calls with this key from 1."""
@@ -239,13 +239,13 @@ class Branch:
             self.level.branches[path] = child
             if self.scope:
                 child.scope = self.scope
-                child.track = f"{self.follower.track}.{digest(path)}"
-            child.passed = self.follower.passed_alone
-            child.passed_alone = self.follower.passed_alone
-            child.passed_above = max(self.follower.passed, self.follower.passed_above)
-            child.has_strayed = self.follower.has_strayed
+                child.timeline = f"{self.timeline_owner.timeline}.{digest(path)}"
+            child.passed = self.timeline_owner.passed_alone
+            child.passed_alone = self.timeline_owner.passed_alone
+            child.passed_above = max(self.timeline_owner.passed, self.timeline_owner.passed_above)
+            child.is_out_of_order = self.timeline_owner.is_out_of_order
             child.handled_error = handled_error(self)
-            self.level.followers[child.track] = child
+            self.level.timeline_owners[child.timeline] = child
             self._add_to_fork(child)
         child.is_shared = self.is_shared
         self.last_child = child
@@ -299,7 +299,9 @@ class Branch:
 
     def enclosing_run(self) -> str:
         """Identifies the innermost run of a framework that this branch works for. Empty outside of runs."""
-        return next((each.level.prefix + each.track for each in self.lineage() if each.track.startswith(RUN_TRACK)), "")
+        return next(
+            (each.level.prefix + each.timeline for each in self.lineage() if each.timeline.startswith(RUN_TIMELINE)), ""
+        )
 
     def check_not_replaced(self) -> None:
         """Stops a branch that a failed try has left behind. The caller holds the attempt's lock."""
@@ -348,7 +350,7 @@ class Call:
         # The number of positional arguments, and the names of the others.
         self.signature: tuple[int, list[str]] = len(args), list(kwargs)
         # How far the branch had got, whatever it passes while this call waits.
-        self.passed: float = branch.follower.passed
+        self.passed: float = branch.timeline_owner.passed
         digests = reading.digests
         self.has_data: bool = reading.has_data
         # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
@@ -384,7 +386,7 @@ class Call:
         # True if what another version has stored for other arguments or another function cannot be its own.
         self.follows_new_work: bool = False
         # The stored call whose checkpoint it has not got for that reason.
-        self.predecessor: Identity | None = None
+        self.removed_call: Identity | None = None
         # True if it has got one of several equal checkpoints of branches that this attempt does not have.
         self.is_matched_by_chance: bool = False
         # True while a replay could give the name, and so the idempotency key, to another call.
@@ -436,11 +438,11 @@ class Call:
     def precede_later_calls(self, name_prefix: str = "") -> None:
         """The caller holds the attempt's lock."""
         if self.branch.level.attempt.lease.is_recorded:
-            self.branch.follow((Predecessor(tick(), digest(name_prefix + self.name), self.overtaken),))
+            self.branch.add_predecessors((Predecessor(tick(), digest(name_prefix + self.name), self.overtaken),))
 
     def is_beyond(self, sequence: int) -> bool:
         """Whether its branch has passed something that was stored later."""
-        return sequence < max(self.passed, self.branch.follower.passed_above)
+        return sequence < max(self.passed, self.branch.timeline_owner.passed_above)
 
     @property
     def is_inside_retry(self) -> bool:

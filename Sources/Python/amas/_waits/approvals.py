@@ -54,8 +54,8 @@ def request(
         attempt.check()
         with attempt.lease.lock:
             attempt.caught.note_value(call)
-            is_stray = bool(call.entry and call.entry.identity and call.entry.identity.notes.is_stray)
-            attempt.guard.path.note_passed(branch, decision["sequence"], is_stray)
+            is_out_of_order = bool(call.entry and call.entry.identity and call.entry.identity.notes.is_out_of_order)
+            attempt.guard.path.note_passed(branch, decision["sequence"], is_out_of_order)
         return _granted(call, decision)
     if attempt.lease.is_cancelling:
         # No user can decide it any more, so a replay also ends up here.
@@ -115,7 +115,7 @@ def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     )
     notes = call.identity.notes
     # With a version, a replay compares the subject, and the request's time bounds its wait for a timeout before it.
-    has_notes = notes.is_unwinding or notes.is_stray or notes.version or notes.inputs
+    has_notes = notes.is_unwinding or notes.is_out_of_order or notes.version or notes.inputs
     if (is_needed or has_notes) and not call.entry and len(name.encode()) <= NAME_BYTES:
         fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
         attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

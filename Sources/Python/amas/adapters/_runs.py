@@ -14,7 +14,7 @@ from .._digests.fingerprint import Opaque
 from .._replay.current import Inside, current_branch, is_on_event_loop
 from .._replay.entry import Entry
 from .._replay.predecessors import merged
-from .._replay.tree import RUN_TRACK, Branch, is_compensating
+from .._replay.tree import RUN_TIMELINE, Branch, is_compensating
 from .._values.encoding import clean
 from ..checkpoint import AS_CALLED, FrameworkCheckpoint, RecordedAs, RetryPolicy
 from ..context import Context, current
@@ -182,8 +182,8 @@ class Run:
     def _set_name(self, name: str) -> None:
         self.name = name
         self.cancellation: Cancellation = Cancellation(self.context._steps, self.branch, name)
-        self.branch.track = RUN_TRACK + name
-        self.branch.level.followers[self.branch.track] = self.branch
+        self.branch.timeline = RUN_TIMELINE + name
+        self.branch.level.timeline_owners[self.branch.timeline] = self.branch
 
     def end(self) -> None:
         """Fails the step if an earlier attempt has taken the run further."""
@@ -248,7 +248,7 @@ class Run:
         finally:
             branch.is_finished = True
             with level.attempt.lease.lock:
-                caller.follow(branch.predecessors)
+                caller.add_predecessors(branch.predecessors)
 
     async def step(
         self, title: str, function: Callable[[], Awaitable[object]], recorded_as: RecordedAs = AS_CALLED

@@ -266,9 +266,9 @@ def _check_approvals_reached(node: str) -> None:
     attempt = current()._attempt
     level = attempt.branch().level
     with attempt.lease.lock:
-        marks = attempt.guard.path.marks() if attempt.guard.path.has_tracks(level) else []
-    inside = [mark for mark in marks if mark.name.startswith(level.prefix) and mark.is_required]
-    last = max(inside, key=lambda mark: (mark.sequence, mark.is_approval), default=None)
+        stored_calls = attempt.guard.path.stored_calls() if attempt.guard.path.has_timelines(level) else []
+    inside = [stored for stored in stored_calls if stored.name.startswith(level.prefix) and stored.is_required]
+    last = max(inside, key=lambda stored: (stored.sequence, stored.is_approval), default=None)
     if last and last.is_approval and not last.is_reached and not last.is_unwinding:
         diverge(f"it got to the end of the node {node!r} without reaching {last.describe()}.")
 
