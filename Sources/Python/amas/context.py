@@ -27,7 +27,8 @@ from ._digests.fingerprint import Opaque
 from ._operations import Selected
 from ._replay import cancellation
 from ._replay.current import Inside, current_branch, is_on_event_loop
-from ._replay.tree import UNKNOWN, Branch, Call
+from ._replay.paths import UNKNOWN
+from ._replay.tree import Branch, Call
 from ._transport import uploads
 from ._transport.lease import Lease
 from ._values.encoding import clean

@@ -361,7 +361,7 @@ def test_the_largest_identity_fits_the_protocol():
     identity = amas._replay.identity.Identity(
         prefix="p" * 128,
         base="b" * 128,
-        path="." * (amas._replay.tree.PATH_CHARACTERS + 16),
+        path="." * (amas._replay.paths.PATH_CHARACTERS + 16),
         position=50_000,
         occurrence=50_000,
         digests=("f" * 16,) * 3,

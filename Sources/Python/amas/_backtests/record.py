@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from .._digests.inputs import ignored_by
 from .._replay.entry import Entry
 from .._replay.history import History
-from .._replay.identity import Identity, Role, Ticket
+from .._replay.identity import Identity, Role, Ticket, digest
 from .._replay.stored_calls import starts_of
-from .._replay.tree import Call, digest
+from .._replay.tree import Call
 from ..errors import NonRetryableError
 
 # What a call is, apart from its arguments.

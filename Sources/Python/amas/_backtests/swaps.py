@@ -4,10 +4,10 @@ from collections import defaultdict
 from collections.abc import Iterable
 
 from .._replay.history import APPROVAL_PREFIX
-from .._replay.identity import Role
+from .._replay.identity import Role, digest
 from .._replay.predecessors import MOST_PREDECESSORS
 from .._replay.stored_calls import starts_of
-from .._replay.tree import Call, digest
+from .._replay.tree import Call
 from .record import RecordedCall
 
 

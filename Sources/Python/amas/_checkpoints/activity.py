@@ -18,8 +18,9 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import Any
 
+from .._replay.clock import tick
 from .._replay.current import branch_of_context, is_on_event_loop
-from .._replay.tree import Branch, Level, tick
+from .._replay.tree import Branch, Level
 
 # How far above a blocked thread's innermost frame the call that blocks it can be.
 JOIN_DEPTH: int = 5

@@ -14,9 +14,9 @@ from .._output.observer import Observer
 from .._replay.caught import CaughtErrors
 from .._replay.current import Inside, current_branch
 from .._replay.history import History
-from .._replay.identity import Notes
+from .._replay.identity import Notes, digest
 from .._replay.stored_path import StoredPath
-from .._replay.tree import Branch, Call, Level, digest, handled_error
+from .._replay.tree import Branch, Call, Level, handled_error
 from .._transport.lease import Lease
 from ..errors import Interrupted
 from .activity import Activity

@@ -14,11 +14,12 @@ from typing import NoReturn, Protocol
 from .._output.log_buffer import LogBuffer
 from .._replay.entry import Entry
 from .._replay.history import History
-from .._replay.identity import Identity
+from .._replay.identity import Identity, digest
 from .._replay.mismatch import describe_change
+from .._replay.paths import RUN_TIMELINE, UNKNOWN
 from .._replay.stored_calls import StoredCall
 from .._replay.stored_path import Place, StoredPath, Survey, earliest, place_of
-from .._replay.tree import RUN_TIMELINE, UNKNOWN, Branch, Call, Level, digest
+from .._replay.tree import Branch, Call, Level
 from .._transport.endpoints import log
 from .._transport.lease import Lease
 from ..errors import Interrupted, NonRetryableError
@@ -160,9 +161,9 @@ class Guard:
 
     def check_end(self, branch: Branch, description: str, may_wait: bool) -> Delays:
         """For the end of the agent or of a framework's run."""
-        self._refuse_doubtful_lambda(branch, branch.passed)
+        self._refuse_doubtful_lambda(branch, branch.cursor.joined)
         if self.path.has_timelines(branch.level):
-            action = Action(description, place_of(branch, branch.passed, is_unwinding=False))
+            action = Action(description, place_of(branch, branch.cursor.joined, is_unwinding=False))
             if is_in_run(branch) or (self.is_strict and not self.has_read_cancellation):
                 yield from self._decide(action, may_wait)
             else:
@@ -172,7 +173,9 @@ class Guard:
         """Once an unfinished checkpoint is stored, nothing would protect the calls that have moved out of it."""
         if call.level and self.path.has_timelines(call.level):
             root = call.level.root
-            action = Action(f"the end of checkpoint {call.name!r}", place_of(root, root.passed, is_unwinding=False))
+            action = Action(
+                f"the end of checkpoint {call.name!r}", place_of(root, root.cursor.joined, is_unwinding=False)
+            )
             yield from self._decide(action.only(self.is_from_other_version), may_wait)
 
     def decide_deferred(self) -> Delays:

@@ -4,8 +4,9 @@ import itertools
 import threading
 
 from .._replay.history import PATCH_PREFIX
+from .._replay.identity import digest
 from .._replay.stored_path import place_of
-from .._replay.tree import Branch, digest, handled_error
+from .._replay.tree import Branch, handled_error
 from .._values.encoding import clean
 from ..errors import Error, NonRetryableError
 from .attempt import Attempt
@@ -51,7 +52,7 @@ class Patches:
         return True
 
     def _is_on_stored_path(self, branch: Branch) -> bool:
-        place = place_of(branch, branch.timeline_owner.passed, is_unwinding=handled_error(branch) is not None)
+        place = place_of(branch, branch.timeline_owner.cursor.joined, is_unwinding=handled_error(branch) is not None)
         with self._attempt.lease.lock:
             survey = self._attempt.guard.path.survey(branch.level)
             return any(itertools.chain(survey.expected(place), survey.of_ancestors(place)))

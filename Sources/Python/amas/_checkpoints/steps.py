@@ -9,14 +9,16 @@ from concurrent.futures import Executor, wait
 from typing import TypeVar
 
 from .._replay import cancellation
+from .._replay.clock import tick
 from .._replay.current import Inside, current_branch, is_on_event_loop
 from .._replay.entry import Entry
 from .._replay.history import invalid_name
 from .._replay.identity import Ticket
 from .._replay.matching import Matcher
 from .._replay.mismatch import AmbiguousCall, difference
+from .._replay.mutations import discount_mutations
 from .._replay.order import Order
-from .._replay.tree import Call, Level, tick
+from .._replay.tree import Call, Level
 from .._transport.flushes import Writing, run_blocking
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
@@ -340,7 +342,7 @@ class Steps:
                 yield None
                 self._attempt.guard.hold(self._attempt.guard.check_return(call, not is_on_event_loop()))
             self._attempt.stream.check_replay(call, has_returned=error is None)
-            call.discount_mutations()
+            discount_mutations(call)
             self._attempt.observer.note_function_end(call, value)
             if error is None:
                 self.take_ticket(call)

@@ -9,9 +9,10 @@ from typing import Any, NoReturn
 
 from .._replay import cancellation
 from .._replay.caught import Raised, follows
+from .._replay.clock import tick
 from .._replay.entry import Entry
 from .._replay.history import ATTACHMENT_PREFIX
-from .._replay.tree import Call, tick
+from .._replay.tree import Call
 from .._transport.flushes import Writing, run_blocking
 from .._transport.lease import DOWNLOAD_SECONDS, NoRoomForChild, check_size
 from .._values import conversion, exceptions

@@ -10,7 +10,8 @@ from collections.abc import Hashable
 
 from .._replay.current import is_on_event_loop
 from .._replay.history import History
-from .._replay.tree import UNKNOWN, Call, Level
+from .._replay.paths import UNKNOWN
+from .._replay.tree import Call, Level
 from ..errors import NonRetryableError
 
 _log: logging.Logger = logging.getLogger("amas.replay")

@@ -7,7 +7,7 @@ agent may have rejected or masked. A note has `run`, `number`, `place`, and any 
 from collections.abc import Iterable
 from typing import Any
 
-from .._replay.tree import digest
+from .._replay.identity import digest
 from .._values.encoding import clean, encode
 
 Json = dict[str, Any]

@@ -8,8 +8,10 @@ import sys
 from dataclasses import dataclass
 from typing import Any, NoReturn, Protocol
 
+from .._replay.clock import tick
 from .._replay.current import is_on_event_loop
-from .._replay.tree import UNKNOWN, Branch, Call, Fork, Level, tick
+from .._replay.paths import UNKNOWN
+from .._replay.tree import Branch, Call, Fork, Level
 from .._transport.flushes import Writing
 from .._transport.lease import Lease, checked_json
 from ..errors import NonRetryableError

@@ -10,7 +10,8 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from .._replay.tree import Branch, Call, Fork, Level, digest
+from .._replay.identity import digest
+from .._replay.tree import Branch, Call, Fork, Level
 from ..errors import NonRetryableError
 
 # The note of a part that no concurrent branch can affect.

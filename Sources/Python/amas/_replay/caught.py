@@ -4,7 +4,8 @@ from dataclasses import dataclass
 
 from .._values.exceptions import members_of
 from ..errors import RetryLater
-from .tree import Branch, Call, tick
+from .clock import tick
+from .tree import Branch, Call
 
 MOST_FORGOTTEN: int = 1_000
 

@@ -1,6 +1,7 @@
-"""Tells an `except` clause, which only a failed run enters, from a `finally` clause or the exit of a `with`."""
+"""Inspects the exception that the running code is handling."""
 
 import ast
+import asyncio
 import functools
 import gc
 import linecache
@@ -8,6 +9,11 @@ import sys
 import threading
 from typing import cast
 
+from .._values.exceptions import members_of
+from ..errors import Cancelled
+
+# How deep the contexts and members of an exception are searched.
+MOST_CONTEXTS: int = 16
 # Python 3.10 has no `except*`.
 _TRY_STATEMENTS: tuple[type, ...] = (ast.Try, getattr(ast, "TryStar", ast.Try))
 # In Python 3.11, `ast.parse` can raise SystemError if another thread parses at the same time.
@@ -15,7 +21,10 @@ _parsing: threading.RLock = threading.RLock()
 
 
 def caught_error() -> BaseException | None:
-    """The error whose `except` clause is running. Without the source code, any error that is being handled."""
+    """The error whose `except` clause is running. Without the source code, any error that is being handled.
+
+    Only a failed run enters an `except` clause, unlike a `finally` clause or the exit of a `with`.
+    """
     error = sys.exc_info()[1]
     if error is None or (trace := error.__traceback__) is None:
         return error
@@ -25,6 +34,19 @@ def caught_error() -> BaseException | None:
         return error
     failed, current = trace.tb_lineno, trace.tb_frame.f_lineno
     return error if any(failed in body and current in handlers for body, handlers in statements) else None
+
+
+def is_handling_cancellation() -> bool:
+    return _stems_from_cancellation(sys.exc_info()[1], MOST_CONTEXTS)
+
+
+def _stems_from_cancellation(error: BaseException | None, depth: int) -> bool:
+    """A task group turns the `Cancelled` of one task into a `CancelledError` in the others."""
+    if error is None or not depth:
+        return False
+    if isinstance(error, Cancelled | asyncio.CancelledError):
+        return True
+    return any(_stems_from_cancellation(other, depth - 1) for other in [error.__context__, *members_of(error)])
 
 
 @functools.lru_cache(maxsize=256)

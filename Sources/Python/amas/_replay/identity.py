@@ -2,6 +2,7 @@
 
 import enum
 import functools
+import hashlib
 import json
 import os
 from typing import NamedTuple
@@ -135,6 +136,11 @@ class Identity(NamedTuple):
 
     def describe(self) -> str:
         return f"call {self.position} of {self.base!r}{' in a parallel branch' if self.path else ''} at {self.site}"
+
+
+def digest(text: str) -> str:
+    """The short digest of a name, a path or a version."""
+    return hashlib.blake2b(text.encode(errors="replace"), digest_size=5).hexdigest()
 
 
 @functools.lru_cache(maxsize=1_024)

@@ -23,7 +23,8 @@ from .entry import Entry
 from .history import Names
 from .identity import Identity
 from .mismatch import AmbiguousCall
-from .tree import UNKNOWN, Branch, Call, Level
+from .paths import UNKNOWN
+from .tree import Branch, Call, Level
 
 # The arguments of a name that was used once stay in memory until this many other names have been used.
 RECENT_NAMES: int = 16

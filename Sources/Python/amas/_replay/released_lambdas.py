@@ -31,7 +31,7 @@ class ReleasedLambdas:
             owner = call.branch.timeline_owner
             has_returned = owner.is_finished and not owner.has_failed
             if stored.sequence < passed and (
-                has_returned or owner is branch.timeline_owner or stored.sequence < owner.passed
+                has_returned or owner is branch.timeline_owner or stored.sequence < owner.cursor.joined
             ):
                 return call
         return None

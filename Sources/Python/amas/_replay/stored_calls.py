@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 from .entry import Entry
 from .history import History
-from .identity import NO_NOTES, Identity, Notes
-from .tree import RUN_TIMELINE, digest
+from .identity import NO_NOTES, Identity, Notes, digest
+from .paths import RUN_TIMELINE
 
 # The path of a part of a framework's run is a digest without a number.
 _PART_PATH: re.Pattern[str] = re.compile(r"\.[0-9a-f]{10}")

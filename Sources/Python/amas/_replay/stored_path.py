@@ -13,9 +13,10 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from .history import History
+from .paths import RUN_TIMELINE
 from .released_lambdas import ReleasedLambdas
 from .stored_calls import StoredCall, StoredCalls, starts_of
-from .tree import RUN_TIMELINE, Branch, Call, Level, handled_error
+from .tree import Branch, Call, Level, handled_error
 
 
 class Place(NamedTuple):
@@ -89,18 +90,18 @@ class Survey:
         branch = place.branch
         yield from self.own(place)
         yield from self._ahead(branch, [Relation.INHERITED, Relation.FAILED], place.passed, place)
-        passed = max(place.passed, branch.passed_above)
+        passed = max(place.passed, branch.cursor.inherited)
         for ancestor in _ancestors(branch):
-            if branch.has_passed_call:
+            if branch.cursor.has_advanced:
                 return
-            yield from self._ahead(ancestor, [Relation.OWN], max(passed, ancestor.passed_below), place)
+            yield from self._ahead(ancestor, [Relation.OWN], max(passed, ancestor.cursor.subtree), place)
             yield from self._ahead(ancestor, [Relation.INHERITED], passed, place)
             branch = ancestor
 
     def of_ancestors(self, place: Place) -> Iterator[StoredCall]:
         """What the branch's ancestors stored later, either beside it or after they had joined it."""
         for ancestor in _ancestors(place.branch):
-            passed = max(place.passed, place.branch.passed_above, ancestor.passed_below)
+            passed = max(place.passed, place.branch.cursor.inherited, ancestor.cursor.subtree)
             yield from self._ahead(ancestor, [Relation.OWN, Relation.INHERITED], passed, place)
 
     def _ahead(self, branch: Branch, relations: list[Relation], passed: float, place: Place) -> Iterator[StoredCall]:
@@ -117,9 +118,9 @@ class Survey:
                 return
             relation = Relation.FAILED if owner.has_error or relation is Relation.FAILED else Relation.INHERITED
             owner = owner.parent.timeline_owner
-        if any(timeline.after(start.passed if start.is_finished else 0)):
+        if any(timeline.after(start.cursor.joined if start.is_finished else 0)):
             self._owned[owner].append((Relation.RUN if name.startswith(RUN_TIMELINE) else relation, timeline))
-        self.is_replaying |= any(not stored.is_unwinding for stored in timeline.after(owner.passed))
+        self.is_replaying |= any(not stored.is_unwinding for stored in timeline.after(owner.cursor.joined))
 
 
 class StoredPath:
@@ -168,7 +169,9 @@ class StoredPath:
     def unreached_twins(self, call: Call) -> Iterator[StoredCall]:
         """The stored calls of any branch with the call's name and arguments, which may have been stored beside it."""
         for timeline in self._timelines.get(call.identity.prefix, {}).values():
-            for stored in timeline.after(call.branch.timeline_owner.passed_above if call.branch.path else call.passed):
+            for stored in timeline.after(
+                call.branch.timeline_owner.cursor.inherited if call.branch.path else call.passed
+            ):
                 identity = stored.identity
                 if identity and identity.base == call.identity.base and identity.digests == call.identity.digests:
                     yield stored
@@ -186,7 +189,7 @@ class StoredPath:
         """Whether an earlier attempt got further in this level than the caller's branch has."""
         level = self._levels.get(branch.level.prefix)
         owner = branch.timeline_owner
-        stored_calls = level.after(max(owner.passed, owner.passed_above)) if level else ()
+        stored_calls = level.after(max(owner.cursor.joined, owner.cursor.inherited)) if level else ()
         return any(not stored.is_unwinding or handled_error(branch) is not None for stored in stored_calls)
 
     def stored_call_of(self, call: Call, is_approval: bool = False) -> StoredCall | None:
@@ -235,8 +238,8 @@ class StoredPath:
         self.progress += sequence < math.inf
         branch.timeline_owner.is_out_of_order = is_out_of_order
         if not is_out_of_order:
-            branch.timeline_owner.passed_alone = max(branch.timeline_owner.passed_alone, sequence)
-            branch.timeline_owner.note_passed(sequence)
+            branch.timeline_owner.cursor.own = max(branch.timeline_owner.cursor.own, sequence)
+            branch.timeline_owner.advance_cursor(sequence)
 
 
 def place_of(branch: Branch, passed: float, is_unwinding: bool) -> Place:

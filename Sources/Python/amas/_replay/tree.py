@@ -1,36 +1,26 @@
 """The tree of one attempt: a level has branches, a branch makes calls, and a running call has a level inside it."""
 
-import asyncio
-import hashlib
-import itertools
 import sys
 from collections.abc import Callable, Hashable, Mapping
 from concurrent.futures import Future
 from typing import Protocol
 
-from .._digests.fingerprint import MUTATED, UNREAD, Fingerprint, fingerprint
+from .._digests.fingerprint import UNREAD, fingerprint
 from .._digests.functions import function_digests
 from .._digests.inputs import Inputs
 from .._digests.prefixes import PrefixCache
 from .._digests.subjects import subjects_of
 from .._transport.lease import Lease
-from .._values.exceptions import members_of
 from ..checkpoint import AS_CALLED, Checkpoint, RecordedAs
-from ..errors import Cancelled, Interrupted, Rejected
+from ..errors import Interrupted, Rejected
+from .clock import tick
+from .cursor import Cursor
 from .entry import Entry
-from .handlers import caught_error
-from .identity import Identity, Notes, Role, describe_site
+from .handlers import caught_error, is_handling_cancellation
+from .identity import Identity, Notes, Role, describe_site, digest
 from .order import Order
+from .paths import RUN_TIMELINE, UNKNOWN, block_path, child_path
 from .predecessors import Predecessor, Predecessors, merged
-
-# The path of the threads and tasks whose start was not observed.
-UNKNOWN: str = "?"
-# Starts the timeline of a framework's run.
-RUN_TIMELINE: str = "run "
-PATH_CHARACTERS: int = 160
-MOST_CONTEXTS: int = 16
-# A logical clock that orders the events of this process.
-tick = itertools.count(1).__next__
 
 
 class Owner(Protocol):
@@ -166,15 +156,7 @@ class Branch:
         # True for a block of `ctx.branch` or a part of a run, which continues its parent's timeline.
         self.is_block: bool = False
         self.timeline: str = path
-        # The latest sequence that it or a finished descendant has passed. Anything new counts as infinity.
-        self.passed: float = 0
-        # The same, with its running descendants.
-        self.passed_below: float = 0
-        # The same, without descendants. A child starts from this, because a sibling may finish before it starts.
-        self.passed_alone: float = 0
-        # What its ancestors had passed when it started.
-        self.passed_above: float = 0
-        self.has_passed_call: bool = False
+        self.cursor: Cursor = Cursor()
         self.replays_other_timeline: bool = False
         # True if its latest call ran although the replay had diverged.
         self.is_out_of_order: bool = False
@@ -198,8 +180,8 @@ class Branch:
     def is_finished(self, is_finished: bool) -> None:
         with self.level.attempt.lease.lock:
             self._is_finished = is_finished
-            if self.has_passed_call:
-                self.note_passed(self.passed)
+            if self.cursor.has_advanced:
+                self.advance_cursor(self.cursor.joined)
             self.add_predecessors(self.predecessors)
 
     def add_predecessors(self, predecessors: Predecessors) -> None:
@@ -210,14 +192,11 @@ class Branch:
         if self.is_finished and self.parent and self.parent.level is self.level:
             self.parent.add_predecessors(predecessors)
 
-    def note_passed(self, sequence: float, is_own: bool = True) -> None:
-        """The caller holds the attempt's lock."""
-        self.passed_below = max(self.passed_below, sequence)
-        if is_own:
-            self.passed = max(self.passed, sequence)
-            self.has_passed_call = True
+    def advance_cursor(self, sequence: float, is_joined: bool = True) -> None:
+        """Also advances the cursors of its ancestors in this level. The caller holds the attempt's lock."""
+        self.cursor.advance(sequence, is_joined)
         if self.parent and self.parent.level is self.level:
-            self.parent.timeline_owner.note_passed(sequence, is_own and self.is_finished)
+            self.parent.timeline_owner.advance_cursor(sequence, is_joined and self.is_finished)
 
     def count(self, key: Hashable) -> int:
         """Numbers the calls with this key from 1."""
@@ -230,19 +209,14 @@ class Branch:
             child = Branch(self.level, self, UNKNOWN, UNKNOWN)
             child.counts = self.counts
         else:
-            seed = repr((function, [value for value in arguments if type(value) in (str, int)]))
-            seed_digest = digest(seed)
-            parent = self.path if len(self.path) < PATH_CHARACTERS else f".{digest(self.path)}"
-            path = f"{parent}.{seed_digest}{self.count(seed_digest)}"
+            path = child_path(self.path, function, arguments, self.count)
             child = Branch(self.level, self, path, digest(self.shape + function))
             child.position = digest(f"{self.position} {function} {self.count(('started', function))}")
             self.level.branches[path] = child
             if self.scope:
                 child.scope = self.scope
                 child.timeline = f"{self.timeline_owner.timeline}.{digest(path)}"
-            child.passed = self.timeline_owner.passed_alone
-            child.passed_alone = self.timeline_owner.passed_alone
-            child.passed_above = max(self.timeline_owner.passed, self.timeline_owner.passed_above)
+            child.cursor = self.timeline_owner.cursor.for_child()
             child.is_out_of_order = self.timeline_owner.is_out_of_order
             child.handled_error = handled_error(self)
             self.level.timeline_owners[child.timeline] = child
@@ -255,7 +229,7 @@ class Branch:
     def enter(self, name: str) -> "Branch | None":
         """A block that only its name identifies. None if one of that name is running."""
         scope = f"{self.scope}{name}:"
-        path = f".:{hashlib.blake2b(scope.encode(), digest_size=8).hexdigest()}"
+        path = block_path(scope)
         block = Branch(self.level, self, path, path)
         if earlier := self.level.branches.get(path):
             if not earlier.is_finished:
@@ -350,7 +324,7 @@ class Call:
         # The number of positional arguments, and the names of the others.
         self.signature: tuple[int, list[str]] = len(args), list(kwargs)
         # How far the branch had got, whatever it passes while this call waits.
-        self.passed: float = branch.timeline_owner.passed
+        self.passed: float = branch.timeline_owner.cursor.joined
         digests = reading.digests
         self.has_data: bool = reading.has_data
         # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
@@ -420,21 +394,6 @@ class Call:
         # The concurrent branches that had finished when it began.
         self.finished_forks: list[Fork] = []
 
-    def discount_mutations(self) -> None:
-        """A replay skips the function, so a list or a counter that the function changes will differ there."""
-        if inputs := self.inputs:
-            self.inputs = None
-            notes = self.identity.notes._replace(inputs=inputs.digest_after_call())
-            self.identity = self.identity._replace(notes=notes)
-        if arguments := self.arguments:
-            self.arguments = None
-            prefixes = self.branch.level.attempt.prefixes
-            reading = fingerprint(self.function, *arguments, prefixes)
-            self.identity = self.identity._replace(
-                digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),
-                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, prefixes)),
-            )
-
     def precede_later_calls(self, name_prefix: str = "") -> None:
         """The caller holds the attempt's lock."""
         if self.branch.level.attempt.lease.is_recorded:
@@ -442,7 +401,7 @@ class Call:
 
     def is_beyond(self, sequence: int) -> bool:
         """Whether its branch has passed something that was stored later."""
-        return sequence < max(self.passed, self.branch.timeline_owner.passed_above)
+        return sequence < max(self.passed, self.branch.timeline_owner.cursor.inherited)
 
     @property
     def is_inside_retry(self) -> bool:
@@ -471,7 +430,7 @@ def is_compensating(branch: Branch) -> bool:
     """Whether the branch, which must be the caller's, has had `Cancelled` or handles that of another branch."""
     attempt = branch.level.attempt
     if attempt.has_raised_cancelled and not branch.is_compensating:
-        branch.is_compensating = _stems_from_cancellation(sys.exc_info()[1], MOST_CONTEXTS)
+        branch.is_compensating = is_handling_cancellation()
     return branch.is_compensating
 
 
@@ -479,20 +438,3 @@ def handled_error(branch: Branch) -> BaseException | None:
     """The exception because of which the caller's branch runs. A rejection is a stored decision, and does not count."""
     error = sys.exc_info()[1]
     return branch.handled_error if error is None or isinstance(error, Rejected) else error
-
-
-def digest(text: str) -> str:
-    return hashlib.blake2b(text.encode(errors="replace"), digest_size=5).hexdigest()
-
-
-def _stems_from_cancellation(error: BaseException | None, depth: int) -> bool:
-    """A task group turns the `Cancelled` of one task into a `CancelledError` in the others."""
-    if error is None or not depth:
-        return False
-    if isinstance(error, Cancelled | asyncio.CancelledError):
-        return True
-    return any(_stems_from_cancellation(other, depth - 1) for other in [error.__context__, *members_of(error)])
-
-
-def _unchanged(before: tuple[str, ...], after: tuple[str, ...]) -> tuple[str, ...]:
-    return tuple(first if first == second else MUTATED for first, second in zip(before, after, strict=True))

@@ -16,7 +16,8 @@ from .._replay.current import is_on_event_loop
 from .._replay.history import APPROVAL_PREFIX, NAME_BYTES, invalid_name
 from .._replay.matching import Matcher
 from .._replay.mismatch import AmbiguousCall
-from .._replay.tree import UNKNOWN, Call
+from .._replay.paths import UNKNOWN
+from .._replay.tree import Call
 from .._transport.lease import checked_json
 from ..checkpoint import Checkpoint, RecordedAs
 from ..errors import Cancelled, Rejected

@@ -9,7 +9,8 @@ from .._checkpoints.attempt import Attempt, attempt_of
 from .._checkpoints.steps import Steps
 from .._replay.entry import Entry
 from .._replay.history import ATTACHMENT_PREFIX
-from .._replay.tree import Branch, Call, digest
+from .._replay.identity import digest
+from .._replay.tree import Branch, Call
 from ..checkpoint import Checkpoint
 from ..errors import Error, Interrupted
 

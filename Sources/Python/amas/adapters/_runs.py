@@ -13,8 +13,9 @@ from .._checkpoints.divergence import ADVICE, Diverged
 from .._digests.fingerprint import Opaque
 from .._replay.current import Inside, current_branch, is_on_event_loop
 from .._replay.entry import Entry
+from .._replay.paths import RUN_TIMELINE
 from .._replay.predecessors import merged
-from .._replay.tree import RUN_TIMELINE, Branch, is_compensating
+from .._replay.tree import Branch, is_compensating
 from .._values.encoding import clean
 from ..checkpoint import AS_CALLED, FrameworkCheckpoint, RecordedAs, RetryPolicy
 from ..context import Context, current
@@ -164,8 +165,8 @@ class Run:
         self.branch.is_finished = True
         # A run can start further work at any time, so no fork of its caller covers that.
         self.branch.fork = None
-        self.branch.passed = 0
-        self.branch.passed_above = 0
+        self.branch.cursor.joined = 0
+        self.branch.cursor.inherited = 0
         self._counts: dict[str, int] = {}
         self._set_name(name)
 

@@ -165,7 +165,7 @@ class _Node:
         """Yields the name of the checkpoint."""
         with self.owner.part(title_of(self.task)) as name:
             if self._released_start and not self.owner.stored_part(name):
-                self.owner.branch.passed = math.inf
+                self.owner.branch.cursor.joined = math.inf
             self._pass_breakpoint("before", name)
             yield name
             self._pass_breakpoint("after", name)

@@ -11,7 +11,9 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from .._digests.frameworks import is_framework_module, is_library_module
-from .._replay.tree import UNKNOWN, Branch, Call, tick
+from .._replay.clock import tick
+from .._replay.paths import UNKNOWN
+from .._replay.tree import Branch, Call
 from ._relays import Relay, Relays
 
 

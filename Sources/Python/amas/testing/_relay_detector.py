@@ -8,7 +8,8 @@ from .._checkpoints.attempt import Attempt
 from .._digests.fingerprint import fingerprint
 from .._output.observer import Observer
 from .._output.sender import Outbox, Part
-from .._replay.tree import Branch, Call, Level, digest
+from .._replay.identity import digest
+from .._replay.tree import Branch, Call, Level
 from ..errors import NonRetryableError
 from ._containers import collections_in
 from ._queues import Queues
