@@ -168,10 +168,9 @@ class StoredPath:
 
     def unreached_twins(self, call: Call) -> Iterator[StoredCall]:
         """The stored calls of any branch with the call's name and arguments, which may have been stored beside it."""
+        passed = call.branch.timeline_owner.cursor.inherited if call.branch.path else call.passed
         for timeline in self._timelines.get(call.identity.prefix, {}).values():
-            for stored in timeline.after(
-                call.branch.timeline_owner.cursor.inherited if call.branch.path else call.passed
-            ):
+            for stored in timeline.after(passed):
                 identity = stored.identity
                 if identity and identity.base == call.identity.base and identity.digests == call.identity.digests:
                     yield stored

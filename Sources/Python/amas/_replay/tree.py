@@ -1,4 +1,13 @@
-"""The tree of one attempt: a level has branches, a branch makes calls, and a running call has a level inside it."""
+"""The tree of one attempt: a level has branches, a branch makes calls, and a running call has a level inside it.
+
+    async def agent(ctx):                                   # the top level, and its root branch
+        await asyncio.gather(crawl(ctx, 1), crawl(ctx, 2))  # two more branches, in one fork
+
+    async def crawl(ctx, number):
+        await ctx.astep("page", fetch, number)              # a call; `fetch` runs in a level of its own
+
+These classes refer to each other, so they share a file. Other modules set most of their attributes.
+"""
 
 import sys
 from collections.abc import Callable, Hashable, Mapping
@@ -52,7 +61,7 @@ class Level:
         self.call: Call | None = call
         self.prefix: str = f"{call.name}/" if call else ""
         self.is_open: bool = True
-        # True if its items are dropped.
+        # True if what it emits is dropped.
         self.is_discarded: bool = False
         # True once its checkpoint's next try has begun, which gives out the names of its calls again.
         self.is_replaced: bool = False
@@ -62,7 +71,7 @@ class Level:
         self.root.is_compensating = bool(call and call.is_compensation)
         self.root.predecessors = call.predecessors if call else ()
         self.branches: dict[str, Branch] = {"": self.root}
-        # The branches that follow a timeline of the stored path, by its name.
+        # The branch of this attempt for each name of a timeline.
         self.timeline_owners: dict[str, Branch] = {"": self.root}
         # These are created by the first call, because most checkpoints have none inside.
         self.checkpoints: CallMatcher | None = None
@@ -75,7 +84,13 @@ class Level:
 
     @property
     def sequential_branch(self) -> "Branch":
-        """The root, or the main task of the `asyncio.run` that the root is in."""
+        """The branch that runs the level's sequential code: the root, or the main task of its `asyncio.run`.
+
+        In this agent, it is the task of `main` until that returns:
+
+            def agent(ctx):
+                return asyncio.run(main(ctx))
+        """
         main_tasks = self.root.last_fork.main_tasks if self.root.last_fork else []
         return main_tasks[-1] if main_tasks and not main_tasks[-1].is_finished else self.root
 
@@ -86,20 +101,30 @@ class Level:
         return level.root
 
     def unknown_branch(self) -> "Branch":
+        """The one branch for all code whose start was not observed, such as a callback of `loop.call_soon`."""
         if UNKNOWN not in self.branches:
             self.timeline_owners[UNKNOWN] = self.branches.setdefault(UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN))
         return self.branches[UNKNOWN]
 
 
 class Fork:
-    """The concurrent branches that sequential code has started, with all that they start. They may share work."""
+    """The concurrent branches that sequential code has started, with all that they start.
+
+    They may share work, so a replay compares their stream items as a whole. This agent has two forks:
+
+        await asyncio.gather(consume(queue), consume(queue))  # either task may get any item
+        await ctx.astep("merge", merge)
+        await asyncio.gather(publish("a"), publish("b"))
+    """
 
     def __init__(self, origin: str) -> None:
+        # The `Branch.origin` of its first branch, and of the latest one that sequential code has added.
         self.origin: str = origin
         self.last_origin: str = origin
         self.branches: list[Branch] = []
-        # Those of its branches that have turned out to be sequential, and have forks of their own.
+        # Its branches that are the main task of an `asyncio.run`. They are sequential, and have forks of their own.
         self.main_tasks: list[Branch] = []
+        # How many branches at the start of the list are known to have finished.
         self._finished: int = 0
 
     @property
@@ -117,57 +142,80 @@ class Branch:
     def __init__(self, level: Level, parent: "Branch | None", path: str, shape: str) -> None:
         self.level: Level = level
         self.parent: Branch | None = parent
+        self.started: int = tick()
+
+        # Identity, the same in every replay.
         self.path: str = path
-        # Equal for branches that run the same functions.
+        # Equal for branches that run the same functions, such as `crawl("a")` and `crawl("b")`.
         self.shape: str = shape
         # Like the path, but by the order of starting, so it stays the same when the arguments change.
         self.position: str = path
-        self.started: int = tick()
+        # The prefix that `with ctx.branch("a"):` gives to the names of its calls: "a:".
+        self.scope: str = ""
+        self.counts: dict[Hashable, int] = {}
+
+        # What runs it.
+        self.is_task: bool = False
         # True in a plain thread, which may belong to a pool and do the work of other checkpoints or tasks.
         self.is_shared: bool = False
         # True if that thread runs a library's code.
         self.is_library: bool = False
-        self.is_task: bool = False
+        # True for a block of `ctx.branch` or a part of a framework's run. Neither is a task or thread of its own.
+        self.is_block: bool = False
+
+        # Its state.
         self._is_finished: bool = False
         self.has_failed: bool = False
         # True if it has failed with an error of its own, and not through a suspension or a cancellation.
         self.has_error: bool = False
         self.is_interrupted: bool = False
-        # True in an executor's job that runs on although the agent has tried to cancel it.
+        # True in an executor's job that keeps running although the agent has called `future.cancel()`.
         self.is_unwanted: bool = False
-        # True once it knows that the task is cancelled. Its checkpoints then run again.
+        # True once it has seen that the task is cancelled. Its later checkpoints then run; see `is_compensating`.
         self.is_compensating: bool = False
-        # True once a call has run again that had no value. The later calls may differ from the stored ones.
+        # The exception that its parent was handling when it started; see `handled_error`.
+        self.handled_error: BaseException | None = None
+
+        # For the matcher.
+        # True once a failed or unfinished checkpoint has run again. The later calls may differ from the stored ones.
         self.has_rerun_call: bool = False
         # The call that waits for other branches: for its name, or for its turn to return.
         self.waiting: Call | None = None
-        self.counts: dict[Hashable, int] = {}
-        # Where the branch is, for the parts of the stream.
+
+        # For the stream, whose parts are identified by their place in a branch.
+        # The kind and name of its latest call, and how many such calls it has made.
         self.place: tuple[str, str, int] | None = None
         self.last_call: Call | None = None
         self.last_child: Branch | None = None
-        # None in sequential code, which does the same work in every replay.
+        # The fork that it belongs to. None in sequential code, which does the same work in every replay.
         self.fork: Fork | None = None
+        # The latest fork that it has started.
         self.last_fork: Fork | None = None
-        # Where sequential code has started this branch or its ancestor.
+        # A digest of the place at which sequential code has started this branch or its ancestor.
         self.origin: str = ""
-        # What `ctx.branch` puts before the names of its calls.
-        self.scope: str = ""
-        # True for a block of `ctx.branch` or a part of a run, which continues its parent's timeline.
-        self.is_block: bool = False
+
+        # For the divergence check in `stored_path.py`.
+        # The name of the timeline on which its calls are stored.
         self.timeline: str = path
         self.cursor: Cursor = Cursor()
+        # True if it has replayed a call of another branch, as when two workers take their items from one queue.
         self.replays_other_timeline: bool = False
         # True if its latest call ran although the replay had diverged.
         self.is_out_of_order: bool = False
-        # The exception that was being handled when it was started.
-        self.handled_error: BaseException | None = None
-        # Only a recorded task has them.
+
+        # For backtests, in a recorded task: the calls that have returned before its next one.
         self.predecessors: Predecessors = parent.predecessors if parent else ()
 
     @property
     def timeline_owner(self) -> "Branch":
-        """The branch whose timeline this one's calls are on."""
+        """The task or thread that runs this branch. A block is on its timeline, and has no order of its own.
+
+        A replay must reach "first" before "second":
+
+            ctx.step("first", work)
+            with ctx.branch("block"):
+                ctx.step("second", work)
+        """
         if self.path == UNKNOWN:
             return self.level.timeline_owners.get(UNKNOWN, self)
         return self.parent.timeline_owner if self.is_block and self.parent else self
@@ -185,7 +233,13 @@ class Branch:
             self.add_predecessors(self.predecessors)
 
     def add_predecessors(self, predecessors: Predecessors) -> None:
-        """A finished branch passes them on to its parent. The caller holds the attempt's lock."""
+        """A finished branch passes them on to its parent. The caller holds the attempt's lock.
+
+        So "send" follows the calls of both tasks:
+
+            await asyncio.gather(charge(ctx), reserve(ctx))
+            await ctx.astep("send", send)
+        """
         if not predecessors or self.path == UNKNOWN:
             return
         self.predecessors = merged(self.predecessors, predecessors)
@@ -204,7 +258,7 @@ class Branch:
         return number
 
     def spawn(self, function: str, arguments: tuple[object, ...]) -> "Branch":
-        """A child is identified by its function and simple arguments, so the order in which children start may vary."""
+        """Creates the branch of a new task, thread or job. Its path does not depend on timing; see `child_path`."""
         if self.path == UNKNOWN:
             child = Branch(self.level, self, UNKNOWN, UNKNOWN)
             child.counts = self.counts
@@ -227,7 +281,14 @@ class Branch:
         return child
 
     def enter(self, name: str) -> "Branch | None":
-        """A block that only its name identifies. None if one of that name is running."""
+        """Creates the branch of a `ctx.branch` block. Returns None if a block of that name is running.
+
+        Only the name identifies it, so a later block of that name continues the numbering:
+
+            for _ in range(2):
+                with ctx.branch("order"):
+                    ctx.step("poll", poll)  # "order:poll", and then "order:poll#2"
+        """
         scope = f"{self.scope}{name}:"
         path = block_path(scope)
         block = Branch(self.level, self, path, path)
@@ -248,6 +309,14 @@ class Branch:
         return block
 
     def _add_to_fork(self, child: "Branch") -> None:
+        """Sequential code begins a new fork only if its last fork has finished, and it has made a call since.
+
+        Here the first task may still be running, and then the second joins its fork:
+
+            first = asyncio.create_task(consume(queue))
+            await ctx.astep("fill", fill)
+            second = asyncio.create_task(consume(queue))
+        """
         child.origin = self.origin if self.fork else digest(repr((self.level.prefix, self.position, self.place)))
         fork = self.fork
         if not fork:
@@ -273,12 +342,19 @@ class Branch:
 
     def enclosing_run(self) -> str:
         """Identifies the innermost run of a framework that this branch works for. Empty outside of runs."""
-        return next(
-            (each.level.prefix + each.timeline for each in self.lineage() if each.timeline.startswith(RUN_TIMELINE)), ""
-        )
+        runs = (each for each in self.lineage() if each.timeline.startswith(RUN_TIMELINE))
+        return next((run.level.prefix + run.timeline for run in runs), "")
 
     def check_not_replaced(self) -> None:
-        """Stops a branch that a failed try has left behind. The caller holds the attempt's lock."""
+        """Stops a branch that a failed try has left behind. The caller holds the attempt's lock.
+
+        If `fails` raises and the retry policy calls `both` again, the first try's `slow` may make no further call:
+
+            async def both():
+                await asyncio.gather(fails(ctx), slow(ctx))
+
+            await ctx.astep(amas.Checkpoint("both", retry=amas.RetryPolicy()), both)
+        """
         level = self.level
         while level.call:
             if level.is_replaced:
@@ -314,16 +390,18 @@ class Call:
         self.branch: Branch = branch
         self.function: Callable[..., object] = function
         self.started: int = tick()
-        # Set for a call from an `except` clause.
+        # The error whose `except` clause makes this call.
         self.reacts_to: BaseException | None = caught_error()
         self.is_compensation: bool = is_compensating(branch)
+
+        # Its identity. A call with a key needs no digests.
         prefixes = branch.level.attempt.prefixes
         reading = fingerprint(function, args, kwargs, prefixes) if options.key is None else UNREAD
         # Kept until the matcher has seen whether the call needs a digest of each argument.
         self.tokens: list[list[str]] = reading.tokens
         # The number of positional arguments, and the names of the others.
         self.signature: tuple[int, list[str]] = len(args), list(kwargs)
-        # How far the branch had got, whatever it passes while this call waits.
+        # The branch's cursor when the call began. The cursor may advance while the call waits.
         self.passed: float = branch.timeline_owner.cursor.joined
         digests = reading.digests
         self.has_data: bool = reading.has_data
@@ -342,6 +420,7 @@ class Call:
             notes = notes._replace(body=body, function=function_name)
         self.recorded_as: RecordedAs = recorded_as
         self.predecessors: Predecessors = branch.predecessors
+        # In a backtest: see `Predecessor.overtaken`.
         self.overtaken: int = 0
         # Set in a recorded task and in a backtest, until the call has ended.
         self.inputs: Inputs | None = None
@@ -352,35 +431,44 @@ class Call:
         self.identity: Identity = Identity(
             branch.level.prefix, base, branch.path, 0, 0, digests, subjects, place, notes=notes
         )
+
+        # The result of matching.
         self.name: str = ""
         self.entry: Entry | None = None
         self.is_first_of_name: bool = False
         # True if it has got a checkpoint of other arguments, because its name is used once.
         self.is_matched_by_name: bool = False
-        # True if what another version has stored for other arguments or another function cannot be its own.
-        self.follows_new_work: bool = False
-        # The stored call whose checkpoint it has not got for that reason.
-        self.removed_call: Identity | None = None
         # True if it has got one of several equal checkpoints of branches that this attempt does not have.
         self.is_matched_by_chance: bool = False
+        # True if this version has already made a new call. A checkpoint that another version has stored for other
+        # arguments or another function then belongs to a call that the code has lost.
+        self.follows_new_work: bool = False
+        # That lost call, if this one would otherwise have got its checkpoint.
+        self.removed_call: Identity | None = None
+
+        # Its idempotency key.
+        # False for the package's own calls, which use none.
+        self.has_key: bool = has_key
+        self.has_read_key: bool = False
         # True while a replay could give the name, and so the idempotency key, to another call.
         self.needs_reservation: bool = False
         self.is_reserved: bool = False
         # The job that writes the reservation of an async function.
         self.reservation: Future[None] | None = None
-        # False for the package's own calls, which use no idempotency key.
-        self.has_key: bool = has_key
-        self.has_read_key: bool = False
-        # True once its function was interrupted. Whatever the function then returns is not its real value.
-        self.is_spoiled: bool = False
+
+        # The run of its function.
         self.started_seconds: float = 0
         # The inside of its latest try, while it runs.
         self.level: Level | None = None
         # Set while an async function runs.
         self.cancel: Callable[[], object] | None = None
         self.is_cancelled: bool = False
+        # True once its function was interrupted. Whatever the function then returns is not its real value.
+        self.is_spoiled: bool = False
         self.has_returned: bool = False
         self.is_stored: bool = False
+
+        # Its output.
         # True for a call from an `except` or `finally` clause during an exception.
         self.is_unwinding: bool = False
         # True if its function has raised, and the stream may lack or repeat some of its items.
@@ -395,12 +483,12 @@ class Call:
         self.finished_forks: list[Fork] = []
 
     def precede_later_calls(self, name_prefix: str = "") -> None:
-        """The caller holds the attempt's lock."""
+        """Makes this call a predecessor of its branch's later calls. The caller holds the attempt's lock."""
         if self.branch.level.attempt.lease.is_recorded:
             self.branch.add_predecessors((Predecessor(tick(), digest(name_prefix + self.name), self.overtaken),))
 
     def is_beyond(self, sequence: int) -> bool:
-        """Whether its branch has passed something that was stored later."""
+        """Whether its branch or an ancestor had passed a call that was stored after this sequence."""
         return sequence < max(self.passed, self.branch.timeline_owner.cursor.inherited)
 
     @property
@@ -412,12 +500,14 @@ class Call:
         return self.options.read_only or self.recorded_as.is_read_only
 
     def _read_inputs(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Inputs:
+        """A key, or the arguments that an adapter declares, take the place of the function and its arguments."""
         volatile = self.branch.level.attempt.lease.volatile_texts
         if self.options.key is None and self.recorded_as.arguments is None:
             return Inputs(self.function, args, kwargs, volatile)
         return Inputs(None, self.recorded_as.arguments or (), {}, volatile)
 
     def _notes_for_record(self, notes: Notes, inputs: Inputs) -> Notes:
+        """Adds the notes with which a backtest finds this call's record."""
         if self.recorded_as.kind:
             scope = self.branch.enclosing_run() or self.branch.level.prefix + self.branch.scope
             notes = notes._replace(kind=digest(f"{scope} {self.recorded_as.kind}"))
@@ -427,7 +517,16 @@ class Call:
 
 
 def is_compensating(branch: Branch) -> bool:
-    """Whether the branch, which must be the caller's, has had `Cancelled` or handles that of another branch."""
+    """Whether the branch, which must be the caller's, has had `Cancelled` or handles that of another branch.
+
+    Here the tasks get `Cancelled`, and "refund" runs because their parent handles it:
+
+        try:
+            await asyncio.gather(ship(ctx), notify(ctx))
+        except amas.Cancelled:
+            await ctx.astep("refund", refund)
+            raise
+    """
     attempt = branch.level.attempt
     if attempt.has_raised_cancelled and not branch.is_compensating:
         branch.is_compensating = is_handling_cancellation()
@@ -435,6 +534,16 @@ def is_compensating(branch: Branch) -> bool:
 
 
 def handled_error(branch: Branch) -> BaseException | None:
-    """The exception because of which the caller's branch runs. A rejection is a stored decision, and does not count."""
+    """The exception that the caller's branch is handling, or that its parent was handling when it started the branch.
+
+    A replay may not raise that exception again, and then need not reach the calls of `release`:
+
+        try:
+            await send_without_checkpoint()
+        except OSError:
+            await asyncio.create_task(release(ctx))
+
+    `Rejected` does not count, because a rejection is stored and every replay raises it.
+    """
     error = sys.exc_info()[1]
     return branch.handled_error if error is None or isinstance(error, Rejected) else error
