@@ -27,7 +27,7 @@ COMMENT_OR_LITERAL = re.compile(
 # The subpackages and modules at the top of the Python package, one list for each layer.
 PYTHON_LAYERS = [
     ["_values", "checkpoint", "errors"],
-    ["_transport", "client", "streams"],
+    ["_transport", "_client", "client", "streams"],
     ["_digests"],
     ["_replay"],
     ["_output"],

@@ -18,7 +18,7 @@ def client_threads():
 
 def test_it_has_every_method_of_the_client():
     def methods(kind):
-        return {name for name in vars(kind) if not name.startswith("_")}
+        return {name for name in dir(kind) if not name.startswith("_")}
 
     assert methods(amas.AsyncClient) == methods(amas.Client) - {"asend", "astream"}
     assert methods(amas.AsyncConversation) == methods(amas.Conversation)

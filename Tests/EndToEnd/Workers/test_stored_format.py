@@ -179,6 +179,14 @@ def test_an_agent_stores_what_the_release_stored(agent):
     assert stored_by(agent) == released[agent.__name__]
 
 
+@pytest.mark.parametrize("kind", [amas.Client, amas.Conversation])
+def test_the_methods_of_the_client_keep_their_qualified_names(kind):
+    """An agent can pass one to `ctx.step`, or start it as a branch."""
+    for name in dir(kind):
+        if not name.startswith("_"):
+            assert getattr(kind, name).__qualname__ == f"{kind.__name__}.{name}"
+
+
 def recording(agent):
     """One line for each checkpoint or part."""
     lines = (f"    {json.dumps(name)}: {json.dumps(stored)}" for name, stored in sorted(stored_by(agent).items()))

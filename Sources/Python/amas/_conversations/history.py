@@ -7,13 +7,13 @@ from concurrent.futures import Executor
 from typing import Any
 
 from .._checkpoints.attempt import Attempt
+from .._client.conversations import HISTORY_PAGE_ITEMS
 from .._digests.fingerprint import Opaque
 from .._digests.prefixes import is_text_record
 from .._replay.current import Inside
 from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.conversion import TAG
 from .._values.encoding import encode
-from ..client import HISTORY_PAGE_ITEMS
 from ..errors import Error, NonRetryableError
 from .state import check_writable
 from .unknown_fields import UnknownFields

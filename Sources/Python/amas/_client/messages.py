@@ -1,0 +1,21 @@
+"""Messages to a task's mailbox."""
+
+import asyncio
+import uuid
+
+from .._transport.endpoints import within
+from .._values.encoding import encode
+from . import base
+from .base import REQUEST_SECONDS, task_path
+
+
+class Client(base.Client):
+    def send(self, task_id: str, topic: str, value: object, idempotency_key: str | None = None) -> None:
+        """Adds a message to the task's mailbox once, however often the request is repeated."""
+        path = f"{task_path(task_id)}/messages"
+        body = encode({"topic": topic, "value": value})
+        headers = {"Idempotency-Key": idempotency_key or uuid.uuid4().hex}
+        self._transport.call("POST", path, body, headers, timeout=REQUEST_SECONDS, retry=within(self._retry_seconds))
+
+    async def asend(self, task_id: str, topic: str, value: object, idempotency_key: str | None = None) -> None:
+        await asyncio.to_thread(self.send, task_id, topic, value, idempotency_key)

@@ -1,0 +1,15 @@
+"""The scores of finished tasks."""
+
+from typing import Any
+
+from . import base
+from .base import task_path
+
+
+class Client(base.Client):
+    def score(self, task_id: str, score: float | bool, *, name: str | None = None, comment: str = "") -> None:
+        """Gives a finished task a score from 0 to 1. A task can have several, under different names."""
+        self._post(f"{task_path(task_id)}/feedback", {"score": float(score), "name": name, "comment": comment})
+
+    def scores(self, task_id: str) -> list[dict[str, Any]]:
+        return list(self._read(f"{task_path(task_id)}/scores")["scores"])
