@@ -92,6 +92,7 @@ class AsyncClient:
         await self.close()
 
     async def close(self) -> None:
+        """Closes the idle connections. The end of an `async with` block calls it."""
         self._blocking.close()
 
     submit = _awaitable(Client.submit)
@@ -123,6 +124,7 @@ class AsyncClient:
     def conversation(
         self, agent: str, key: str, *, team: str | None = None, user: str | None = None
     ) -> AsyncConversation:
+        """`Client.conversation` with coroutines. It sends no request, and is not awaited."""
         return AsyncConversation(self._blocking.conversation(agent, key, team=team, user=user))
 
     def stream(self, task_id: str, offset: int = 0) -> AsyncStream:

@@ -41,14 +41,17 @@ class Task(dict[str, Any]):
 
     @property
     def id(self) -> str:
+        """The `task_id`, which the methods of the client take."""
         return str(self["task_id"])
 
     @property
     def status(self) -> str:
+        """The status when the task was read. It is not updated."""
         return str(self["status"])
 
     @property
     def finished(self) -> bool:
+        """Whether the task has completed, has failed or was cancelled."""
         return self.status in FINISHED
 
     @property
@@ -70,6 +73,7 @@ class Task(dict[str, Any]):
 
     @property
     def error(self) -> str | None:
+        """The message of the task's error, or its reason if there is no message. None without an error."""
         details = self.get("error_details")
         return str(details["message"] or details["reason"]) if details else None
 
@@ -132,6 +136,7 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
         return Conversation(self, agent, key, team, user)
 
     def get(self, task_id: str) -> Task:
+        """Returns the task as it is now, without waiting for it to finish."""
         return self._get(task_id, wait=0)
 
     def tasks(self, /, *, tags: Iterable[str] = (), limit: int = 100, **filters: object) -> list[dict[str, Any]]:
@@ -163,6 +168,7 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
             time.sleep(max(0, next_poll - time.monotonic()))
 
     def cancel(self, task_id: str, *, reason: str | None = None) -> Task:
+        """Requests the cancellation, and does not wait for it. A result that commits first takes precedence."""
         return self._control(task_id, "cancel", reason=reason)
 
     def approve(
@@ -174,8 +180,9 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
         reason: str | None = None,
         budget_usd: float | None = None,
     ) -> Task:
-        """Pass the `request` that you have reviewed (see the task's progress), so that no later one is approved.
+        """Approves an approval request.
 
+        Pass the `request` that you have reviewed (see the task's progress), so that no later one is approved.
         `budget_usd` replaces the amount of a request for a higher budget.
         """
         return self._control(task_id, "approve", request=request, step=step, reason=reason, budget_usd=budget_usd)
@@ -183,6 +190,10 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
     def reject(
         self, task_id: str, *, request: str | None = None, step: str | None = None, reason: str | None = None
     ) -> Task:
+        """Rejects an approval request. Pass the `request` that you have reviewed, so that no later one is rejected.
+
+        The agent gets `Rejected` with the `reason`. In a plan, `step` selects the step.
+        """
         return self._control(task_id, "reject", request=request, step=step, reason=reason)
 
     def resume(

@@ -22,11 +22,15 @@ class Client(base.Client):
     def start_backtest(
         self, /, agent: str, *, budget_usd: float, idempotency_key: str | None = None, **fields: object
     ) -> dict[str, Any]:
-        """`fields` are those of POST /api/v1/backtests, such as `since="7d"` or `task_ids`, and `prompt` or `model`."""
+        """Starts a backtest, and does not wait for it.
+
+        `fields` are those of POST /api/v1/backtests, such as `since="7d"` or `task_ids`, and `prompt` or `model`.
+        """
         key = idempotency_key or uuid.uuid4().hex
         return dict(self._post("/backtests", {"agent": agent, "budget_usd": budget_usd, **fields}, key))
 
     def get_backtest(self, backtest_id: str) -> dict[str, Any]:
+        """Returns the backtest with its `status`, `outcomes` and `runs`, without waiting for it to end."""
         return dict(self._read(_backtest_path(backtest_id)))
 
     def wait_backtest(self, backtest_id: str, *, timeout: float = math.inf) -> dict[str, Any]:
@@ -50,9 +54,11 @@ class Client(base.Client):
         return dict(self._read(f"{_backtest_path(backtest_id)}/runs/{number:d}"))
 
     def cancel_backtest(self, backtest_id: str) -> dict[str, Any]:
+        """Cancels the backtest, and returns it. The call is safe to repeat."""
         return dict(self._post(f"{_backtest_path(backtest_id)}/cancel", {}))
 
     def delete_backtest(self, backtest_id: str) -> None:
+        """Deletes the backtest, and cancels it if it is running."""
         retry = within(self._retry_seconds)
         self._transport.call("DELETE", _backtest_path(backtest_id), timeout=REQUEST_SECONDS, retry=retry)
 

@@ -31,6 +31,7 @@ class Client:
         self._preferences: list[str] = ["return=minimal"] if minimal else []
 
     def close(self) -> None:
+        """Closes the idle connections. The end of a `with` block calls it."""
         self._transport.close()
 
     def _post(self, path: str, fields: Mapping[str, object], key: str | None = None) -> Any:

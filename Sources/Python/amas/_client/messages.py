@@ -18,4 +18,5 @@ class Client(base.Client):
         self._transport.call("POST", path, body, headers, timeout=REQUEST_SECONDS, retry=within(self._retry_seconds))
 
     async def asend(self, task_id: str, topic: str, value: object, idempotency_key: str | None = None) -> None:
+        """`send` for `await`. It runs in the default executor of the event loop."""
         await asyncio.to_thread(self.send, task_id, topic, value, idempotency_key)

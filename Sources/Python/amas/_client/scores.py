@@ -12,4 +12,5 @@ class Client(base.Client):
         self._post(f"{task_path(task_id)}/feedback", {"score": float(score), "name": name, "comment": comment})
 
     def scores(self, task_id: str) -> list[dict[str, Any]]:
+        """Returns the task's scores."""
         return list(self._read(f"{task_path(task_id)}/scores")["scores"])
