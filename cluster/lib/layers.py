@@ -1,7 +1,11 @@
-"""Checks the layer order of the Swift sources and of the Python package; run by `lint`. usage: layers.py SOURCES"""
+"""Checks the layer order in Swift and Python, and import cycles in Python and TypeScript; run by `lint`.
+
+usage: layers.py SOURCES
+"""
 
 import ast
 import graphlib
+import os
 import re
 import sys
 from collections.abc import Iterator
@@ -37,6 +41,19 @@ PYTHON_LAYERS = [
     ["_worker", "context", "outcome", "worker", "async_client"],
     ["adapters", "testing", "__init__"],
 ]
+# Comments and literals also match, without a path, so that an import inside one is skipped.
+TYPESCRIPT_IMPORT = re.compile(
+    "|".join(
+        [
+            r"""(?<![\w$.])(?:from|import)\s*(?:\(\s*)?(["'])(?P<path>\.[^"'\n]*)\1""",
+            r"//[^\n]*",
+            r"/\*.*?\*/",
+            r"""(["'])(?:\\.|[^\\\n])*?\3""",
+            r"`(?:\\.|[^\\])*?`",
+        ]
+    ),
+    re.DOTALL,
+)
 
 
 def imports(source: str) -> Iterator[tuple[int, str]]:
@@ -105,6 +122,23 @@ def python_problems(package: Path) -> Iterator[str]:
             imported_name = top_name.get(imported)
             if imported_name in layer_of and layer_of[imported_name] > layer_of[name]:
                 yield f"{file}:{line}: {name} imports {imported_name}; a layer imports only itself and earlier layers"
+    yield from cycle_problems(graph, package)
+
+
+def typescript_imports(file: Path) -> Iterator[Path]:
+    """Yields the file of each relative import or re-export, also of types and with `import()`."""
+    for match in TYPESCRIPT_IMPORT.finditer(file.read_text(encoding="utf-8")):
+        if match["path"]:
+            yield Path(os.path.normpath(file.parent / match["path"])).with_suffix(".ts")
+
+
+def typescript_problems(package: Path) -> Iterator[str]:
+    graph = {file: list(typescript_imports(file)) for file in sorted(package.rglob("*.ts"))}
+    yield from cycle_problems(graphlib.TopologicalSorter(graph), package)
+
+
+def cycle_problems(graph: graphlib.TopologicalSorter[Path], package: Path) -> Iterator[str]:
+    """Reports the first cycle, if there is one."""
     try:
         graph.prepare()
     except graphlib.CycleError as error:
@@ -114,4 +148,9 @@ def python_problems(package: Path) -> Iterator[str]:
 
 if __name__ == "__main__":
     root = Path(sys.argv[1])
-    sys.exit("\n".join([*swift_problems(root), *python_problems(root / "Python/amas")]) or 0)
+    problems = [
+        *swift_problems(root),
+        *python_problems(root / "Python/amas"),
+        *typescript_problems(root / "TypeScript/src"),
+    ]
+    sys.exit("\n".join(problems) or 0)

@@ -48,6 +48,11 @@ def lint_python(lint_files):
     return lambda files: lint_files({f"Python/amas/{path}": source for path, source in (empty | files).items()})
 
 
+@pytest.fixture
+def lint_typescript(lint_files):
+    return lambda files: lint_files({f"TypeScript/src/{path}": source for path, source in files.items()})
+
+
 @pytest.mark.parametrize(
     "source",
     [
@@ -137,3 +142,46 @@ def test_allowed_python_imports_comments_and_strings_pass(lint_python):
         "_waits/parking.py": "import errors\nfrom ..errors import Error\n# import amas\ntext = 'import amas'",
     }
     assert lint_python(files) is None
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        'import { Tree } from "../replay/tree.ts";',
+        'import type { Tree } from "../replay/tree.ts";',
+        'import {\n  type Tree, // the "root"\n} from "../replay/tree.ts";',
+        "import * as tree from '../replay/tree.js';",
+        'import "../replay/tree.ts";',
+        'export * from "../replay/tree.ts";',
+        'const pattern = "/*"; const tree = await import("../replay/tree.ts"); /* why */',
+        'type Tree = import("../replay/tree.ts").Tree;',
+    ],
+)
+def test_a_typescript_import_cycle_fails_lint(lint_typescript, source):
+    report = lint_typescript(
+        {
+            "replay/tree.ts": 'import { Call } from "./calls.ts";',
+            "replay/calls.ts": 'import { Runner } from "../worker/runner.ts";',
+            "worker/runner.ts": source,
+        }
+    )
+    assert "import cycle" in report
+    assert "replay/tree.ts imports replay/calls.ts" in report
+    assert "replay/calls.ts imports worker/runner.ts" in report
+    assert "worker/runner.ts imports replay/tree.ts" in report
+
+
+def test_allowed_typescript_imports_comments_and_strings_pass(lint_typescript):
+    mentions = [
+        '// import "./index.ts";',
+        '/**\n * import "./index.ts";\n */',
+        """const text = 'import "./index.ts"';""",
+        'const template = `\nimport "./index.ts";`;',
+        'const bytes = Buffer.from("./index.ts");',
+    ]
+    files = {
+        "index.ts": 'import "node:fs";\nexport * from "./errors.ts";\nexport * from "./values/json.ts";',
+        "values/json.ts": 'import type { AmasError } from "../errors.ts";',
+        "errors.ts": "\n".join(mentions),
+    }
+    assert lint_typescript(files) is None
