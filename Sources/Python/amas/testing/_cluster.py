@@ -11,7 +11,7 @@ from collections.abc import Mapping
 
 from .._values.encoding import encode
 from ._conversation import MemoryConversation
-from ._task import Json, MemoryTask
+from ._task import Json, Mail, MemoryTask
 
 
 class MemoryCluster:
@@ -60,9 +60,8 @@ class MemoryCluster:
 
     def send(self, task: MemoryTask, topic: str, value: object, user: str = "test") -> None:
         with self.changed:
-            task.mailbox.append(
-                {"kind": "message", "topic": topic, "value": json.loads(encode(value)), "sent_by": user}
-            )
+            message = {"kind": "message", "topic": topic, "value": json.loads(encode(value)), "sent_by": user}
+            task.mailbox.append(Mail(message, self.now))
             self.review(task)
 
     def expire(self, lease: str) -> None:
@@ -160,6 +159,7 @@ class MemoryCluster:
         self.move(task, status)
         task.error = error
         task.finished_sequence = next(self.sequence)
+        task.finished_at = self.now
         task.finished.set()
         if task.turn:
             self._start_next_turn(self.conversation_of[task])

@@ -372,7 +372,7 @@ class Run:
             waits = self._task.open_approval_waits(self._cluster.now)
             position = requests.index(named[0])
             if position < len(waits):
-                waits[position].decide(is_approved, user, reason)
+                waits[position].decide(is_approved, user, reason, self._cluster.now)
                 self._cluster.review(self._task)
             elif is_approved:
                 self._cluster.approve(self._task, user, reason)

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from ._cluster import MemoryCluster
-from ._task import Json, MemoryTask
+from ._task import Json, Mail, MemoryTask
 
 FORMAT: str = "amas-task-export 1"
 Export = str | os.PathLike[str] | Mapping[str, Any]
@@ -59,7 +59,7 @@ def restore(cluster: MemoryCluster, step: Json) -> MemoryTask:
     task.approvals = step["approvals"]
     task.rejections = step["rejections"]
     task.open_approval = step["open_approval"]
-    task.mailbox = [{"kind": "message", **message} for message in step["messages"]]
+    task.mailbox = [Mail({"kind": "message", **message}) for message in step["messages"]]
     task.model_responses = step["model_responses"]
     task.is_dry = True
     stored = [*step["checkpoints"], *task.approvals.values(), *task.rejections.values()]

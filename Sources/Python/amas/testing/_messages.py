@@ -3,14 +3,14 @@
 import math
 from collections.abc import Iterable
 
-from ._task import Json, MemoryTask
+from ._task import Json, Mail, MemoryTask
 
 _MESSAGE_FIELDS: set[str] = {"kind", "topic", "value", "sent_by"}
 
 
 def messages_of(task: MemoryTask) -> list[Json]:
     """The received messages in order, and then the unread ones."""
-    return [entry["value"] for entry in _receipts(task)] + task.mailbox
+    return [entry["value"] for entry in _receipts(task)] + [mail.message for mail in task.mailbox]
 
 
 def drop(task: MemoryTask, positions: Iterable[int]) -> None:
@@ -20,7 +20,7 @@ def drop(task: MemoryTask, positions: Iterable[int]) -> None:
     receipts = _receipts(task)
     first = min([*dropped, len(receipts)])
     start = receipts[first]["sequence"] if first < len(receipts) else math.inf
-    task.mailbox = [messages[position] for position in range(first, len(messages)) if position not in dropped]
+    task.mailbox = [Mail(messages[position]) for position in range(first, len(messages)) if position not in dropped]
     for name, entry in task.checkpoints.items():
         if entry["sequence"] >= start:
             kept = {field: entry[field] for field in ("name", "call", "sequence")}

@@ -4,11 +4,16 @@ import math
 import threading
 import uuid
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 from ._stream import MemoryStream
 
 Json = dict[str, Any]
+
+
+class Mail(NamedTuple):
+    message: Json
+    sent_at: float = 0
 
 
 @dataclass
@@ -19,8 +24,12 @@ class PendingWait:
     deadline: float
     approval: Json | None = None
     decision: Json | None = None
+    decided_at: float = 0
+    # The last end among the children that a join has removed from `children`.
+    children_finished_at: float = 0
 
-    def decide(self, is_approved: bool, user: str, reason: str) -> None:
+    def decide(self, is_approved: bool, user: str, reason: str, now: float) -> None:
+        self.decided_at = now
         self.decision = {"kind": "approval", "approved": is_approved, "decided_by": user, "reason": reason}
 
 
@@ -48,7 +57,7 @@ class MemoryTask:
     waits: dict[str, PendingWait] = field(default_factory=dict)
     # The waits that end its suspension.
     awaited: list[str] = field(default_factory=list)
-    mailbox: list[Json] = field(default_factory=list)
+    mailbox: list[Mail] = field(default_factory=list)
     children: dict[str, "MemoryTask"] = field(default_factory=dict)
     stream: MemoryStream = field(default_factory=MemoryStream)
     request: Json | None = None
@@ -64,6 +73,7 @@ class MemoryTask:
     finished: threading.Event = field(default_factory=threading.Event)
     # Orders the ends of tasks.
     finished_sequence: int = 0
+    finished_at: float = 0
     # The prompt and the model of its first claim.
     instructions: Json | None = None
     has_diverged: bool = False
@@ -99,18 +109,36 @@ class MemoryTask:
             return {"kind": "cancelled"}
         if wait.decision:
             return wait.decision
-        for message in self.mailbox:
-            if message["topic"] in wait.topics:
-                return message
+        if mail := self.mail_for(wait):
+            return mail.message
         if wait.children and wait.needs_all:
             # Forgetting the finished ones keeps a large join linear.
             while len(wait.children) > 1 and wait.children[-1].finished_sequence:
-                wait.children.pop()
+                wait.children_finished_at = max(wait.children_finished_at, wait.children.pop().finished_at)
             if wait.children[-1].finished_sequence:
                 return {"kind": "children"}
         elif finished := [child for child in wait.children if child.finished_sequence]:
             return {"kind": "children", "task_id": min(finished, key=lambda child: child.finished_sequence).id}
         return {"kind": "timeout"} if wait.deadline <= now else None
+
+    def mail_for(self, wait: PendingWait) -> Mail | None:
+        """A message that came after the timeout is left for the next wait."""
+        matching = (mail for mail in self.mailbox if mail.message["topic"] in wait.topics)
+        return next((mail for mail in matching if mail.sent_at <= wait.deadline), None)
+
+    def ready_at(self, wait: PendingWait, now: float) -> float:
+        """When the wait became ready, or else when it times out."""
+        outcome = self.outcome_of(wait, now)
+        if not outcome or outcome["kind"] == "timeout":
+            return wait.deadline
+        if outcome["kind"] == "cancelled":
+            return now
+        if wait.decision:
+            return wait.decided_at
+        if mail := self.mail_for(wait):
+            return mail.sent_at
+        ends = [child.finished_at for child in wait.children if child.finished_sequence]
+        return max(wait.children_finished_at, *ends) if wait.needs_all else min(ends)
 
     def is_stored(self, name: str) -> bool:
         return name in self.checkpoints and "pending" not in self.checkpoints[name]

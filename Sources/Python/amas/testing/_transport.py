@@ -217,14 +217,16 @@ class MemoryTransport(Transport):
         if name not in task.waits:
             self.store(task, request, {"pending": True})
             task.waits[name] = self._new_wait(task, request)
-        left = task.waits[name].deadline - self.cluster.now
-        outcome = task.outcome_of(task.waits[name], self.cluster.now)
-        if outcome and request["take"]:
-            if outcome["kind"] == "message":
-                task.mailbox.remove(outcome)
-                task.failures = 0
-            self.store(task, request, {"value": outcome})
-        return {"ready": bool(outcome), "value": outcome, "seconds_left": left if left < math.inf else None}
+        wait = task.waits[name]
+        outcome = task.outcome_of(wait, self.cluster.now)
+        response = {"ready": bool(outcome), "value": outcome, "seconds_left": _finite(wait.deadline - self.cluster.now)}
+        if not (outcome and request["take"]):
+            return response | {"ready_epoch_seconds": _finite(task.ready_at(wait, self.cluster.now))}
+        if outcome["kind"] == "message":
+            task.mailbox = [mail for mail in task.mailbox if mail.message is not outcome]
+            task.failures = 0
+        self.store(task, request, {"value": outcome})
+        return response
 
     def _new_wait(self, task: MemoryTask, request: Json) -> PendingWait:
         deadline = self.cluster.now + request.get("seconds", math.inf)
@@ -238,7 +240,7 @@ class MemoryTransport(Transport):
             request.get("topics", []), children, not request.get("any"), deadline, request.get("approval")
         )
         if wait.approval and self.cluster.approves_all:
-            wait.decide(True, "test", wait.approval["subject"])
+            wait.decide(True, "test", wait.approval["subject"], self.cluster.now)
         return wait
 
     def _spawn(self, task: MemoryTask, request: Json) -> Json:
@@ -287,6 +289,10 @@ class MemoryTransport(Transport):
             self.cluster.move(task, "queued")
         else:
             self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"])
+
+
+def _finite(seconds: float) -> float | None:
+    return seconds if seconds < math.inf else None
 
 
 def _lineage(task: MemoryTask) -> list[MemoryTask]:

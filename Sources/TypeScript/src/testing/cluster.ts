@@ -122,6 +122,7 @@ export class MemoryCluster {
   finish(task: MemoryTask, status: Status, error: string | null = null): void {
     task.error = error;
     task.finishedSequence = ++this.#finished;
+    task.finishedAt = this.now;
     for (const wait of task.waits.values()) delete wait.approval;
     this.move(task, status);
     if (task.conversation?.current?.status === "held") this.move(task.conversation.current, "queued");

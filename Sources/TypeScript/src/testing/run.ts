@@ -146,6 +146,7 @@ export class Run {
       throw new Error(`request must select one of run.approvals: ${this.approvals.map(({ name }) => name).join(", ")}`);
     }
     wait.decision = { kind: "approval", approved, decided_by: user, reason };
+    wait.decidedAt = this.#driver.cluster.now;
     this.#driver.cluster.review(this.#task);
     await this.#driver.settle();
   }

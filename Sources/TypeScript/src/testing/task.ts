@@ -16,6 +16,7 @@ export interface Wait {
   /** The request, unless it is withdrawn. */
   approval?: Json;
   decision?: Json;
+  decidedAt?: number;
 }
 
 export class MemoryTask {
@@ -42,6 +43,7 @@ export class MemoryTask {
   lastSequence = 0;
   /** Orders the ends of tasks. It is 0 for an unfinished one. */
   finishedSequence = 0;
+  finishedAt = 0;
   graceDeadline = Infinity;
   cancelDeadline = Infinity;
   /** The body of the last `complete`. */
@@ -111,6 +113,17 @@ export class MemoryTask {
     if (first && !wait.needsAll) return { kind: "children", task_id: first.id };
     if (first && finished.length === wait.children.length) return { kind: "children" };
     return wait.deadline <= now ? { kind: "timeout" } : null;
+  }
+
+  /** When the wait became ready, or else when it times out. */
+  readyAt(wait: Wait, now: number): number {
+    const outcome = this.outcomeOf(wait, now);
+    if (!outcome || outcome.kind === "timeout") return wait.deadline;
+    if (outcome.kind === "cancelled") return now;
+    if (outcome.kind === "approval") return wait.decidedAt ?? now;
+    if (outcome.kind === "message") return this.mailbox.find(({ message }) => message === outcome)?.sentAt ?? now;
+    const ends = wait.children.filter((child) => child.finishedSequence).map((child) => child.finishedAt);
+    return ends.reduce((a, b) => (wait.needsAll ? Math.max(a, b) : Math.min(a, b)));
   }
 
   isReady(name: string, now: number): boolean {

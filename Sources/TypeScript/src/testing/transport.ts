@@ -149,10 +149,15 @@ export class MemoryTransport implements Transport {
     wait.approval ??= request.approval;
     if (wait.approval && this.#approvesAll) {
       wait.decision = { kind: "approval", approved: true, decided_by: "test", reason: wait.approval.subject };
+      wait.decidedAt ??= this.#cluster.now;
     }
     const value = task.outcomeOf(wait, this.#cluster.now);
     const secondsLeft = wait.deadline < Infinity ? Math.max(wait.deadline - this.#cluster.now, 0) / 1_000 : null;
-    if (!value || request.take === false) return { ready: Boolean(value), value: null, seconds_left: secondsLeft };
+    if (!value || request.take === false) {
+      const readyAt = task.readyAt(wait, this.#cluster.now);
+      const readySeconds = readyAt < Infinity ? readyAt / 1_000 : null;
+      return { ready: Boolean(value), value: null, seconds_left: secondsLeft, ready_epoch_seconds: readySeconds };
+    }
     task.mailbox = task.mailbox.filter(({ message }) => message !== value);
     if (value.kind === "message") task.failures = 0;
     this.#store(task, request, { value });
