@@ -111,7 +111,7 @@ class MemoryCluster:
         with self.changed:
             task.error = None
             task.instructions = None
-            task.has_diverged = False
+            task.failure_reason = ""
             task.failures = 0
             task.finished_sequence = 0
             task.start_deadline(self.now)
@@ -135,7 +135,7 @@ class MemoryCluster:
         if task.request.get("return_rejection"):
             self._decide(task, task.rejections, {"rejected_by": user, "reason": reason, "timed_out": user is None})
         else:
-            self.finish(task, "failed", f"the request {task.request['name']} was rejected: {reason}")
+            self.finish(task, "failed", f"the request {task.request['name']} was rejected: {reason}", "rejected")
 
     def review(self, task: MemoryTask) -> None:
         """Acts on a message, the end of a child, a cancellation or the time."""
@@ -153,11 +153,12 @@ class MemoryCluster:
             self.move(task, "queued")
         self.changed.notify_all()
 
-    def finish(self, task: MemoryTask, status: str, error: str | None = None) -> None:
+    def finish(self, task: MemoryTask, status: str, error: str | None = None, reason: str = "agents_failed") -> None:
         if task.status == "queued":
             self.queue.remove(task)
         self.move(task, status)
         task.error = error
+        task.failure_reason = reason if status == "failed" else ""
         task.finished_sequence = next(self.sequence)
         task.finished_at = self.now
         task.finished.set()

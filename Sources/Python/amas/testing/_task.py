@@ -76,7 +76,8 @@ class MemoryTask:
     finished_at: float = 0
     # The prompt and the model of its first claim.
     instructions: Json | None = None
-    has_diverged: bool = False
+    # The `reason` of its `error_details` if it has failed.
+    failure_reason: str = ""
     # True if its next claim is a dry replay, whose outcome is then in `replay`.
     is_dry: bool = False
     replay: Json = field(default_factory=dict)
@@ -90,6 +91,10 @@ class MemoryTask:
     @property
     def is_cancelling(self) -> bool:
         return self.grace_deadline < math.inf
+
+    @property
+    def has_diverged(self) -> bool:
+        return self.failure_reason == "diverged"
 
     def deadlines(self) -> list[float]:
         own = [self.request_deadline, self.grace_deadline, self.cancel_deadline]
@@ -181,7 +186,7 @@ class MemoryTask:
 
     def document(self) -> Json:
         """The task as a join returns it."""
-        reason = "diverged" if self.has_diverged else self.status
+        reason = self.failure_reason if self.status == "failed" else self.status
         return {
             "task_id": self.id,
             "title": self.fields.get("title", self.agent),

@@ -282,13 +282,13 @@ class MemoryTransport(Transport):
             if task.checkpoints.get(name, {}).pop("error", None):
                 task.checkpoints[name]["pending"] = True
         task.failures += 1
-        task.has_diverged = error.get("diverged", False)
         task.traceback = error["traceback"]
         task.retry_after_seconds = error.get("retry_after_seconds")
         if error["retry"] and task.failures < task.fields.get("max_attempts", DEFAULT_ATTEMPTS):
             self.cluster.move(task, "queued")
         else:
-            self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"])
+            reason = "diverged" if error.get("diverged") else "max_attempts" if error["retry"] else "agents_failed"
+            self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"], reason)
 
 
 def _finite(seconds: float) -> float | None:

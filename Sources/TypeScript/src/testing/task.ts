@@ -193,7 +193,7 @@ export class MemoryTask {
 
   /** The task as a join returns it. */
   document(): Json {
-    const reason = this.completion.error?.diverged ? "diverged" : this.status;
+    const reason = this.status === "failed" ? failureReason(this.completion.error) : this.status;
     return {
       task_id: this.id,
       title: this.fields.title ?? this.agent,
@@ -205,4 +205,9 @@ export class MemoryTask {
       cost_usd: 0,
     };
   }
+}
+
+function failureReason({ diverged, retry = true }: Json): string {
+  if (diverged) return "diverged";
+  return retry ? "max_attempts" : "agents_failed";
 }
