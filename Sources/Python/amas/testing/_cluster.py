@@ -15,7 +15,7 @@ from ._task import Json, Mail, MemoryTask
 
 
 class MemoryCluster:
-    """Retries without a backoff. `changed` guards all its state."""
+    """Retries without a backoff, unless the agent sets a delay. `changed` guards all its state."""
 
     def __init__(self, approves_all: bool = False) -> None:
         self.changed: threading.Condition = threading.Condition()
@@ -69,6 +69,12 @@ class MemoryCluster:
         with self.changed:
             if task := self.leases.get(lease):
                 self.move(task, "queued")
+
+    def retry(self, task: MemoryTask, seconds: float) -> None:
+        task.awaited = []
+        self.move(task, "waiting")
+        task.retry_deadline = self.now + seconds
+        self.review(task)
 
     def advance_to(self, moment: float) -> None:
         with self.changed:
@@ -149,6 +155,8 @@ class MemoryCluster:
             self.move(task, "queued")
         elif task.request_deadline <= self.now:
             self.reject(task, None, "timed out")
+        elif task.retry_deadline <= self.now:
+            self.move(task, "queued")
         elif task.status == "waiting" and any(task.is_ready(name, self.now) for name in task.awaited):
             self.move(task, "queued")
         self.changed.notify_all()
@@ -168,11 +176,12 @@ class MemoryCluster:
             self.review(task.parent)
 
     def move(self, task: MemoryTask, status: str) -> None:
-        """Ends the task's lease and its approval request."""
+        """Ends the task's lease, its approval request and its retry delay."""
         self.leases.pop(task.lease, None)
         task.status = status
         task.request = None
         task.request_deadline = math.inf
+        task.retry_deadline = math.inf
         if status == "queued":
             self.queue.append(task)
         self.changed.notify_all()

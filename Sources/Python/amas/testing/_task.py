@@ -53,6 +53,8 @@ class MemoryTask:
     lines: list[Json] = field(default_factory=list)
     failures: int = 0
     retry_after_seconds: float | None = None
+    # The end of that delay, during which the task is waiting.
+    retry_deadline: float = math.inf
     checkpoints: dict[str, Json] = field(default_factory=dict)
     waits: dict[str, PendingWait] = field(default_factory=dict)
     # The waits that end its suspension.
@@ -97,7 +99,7 @@ class MemoryTask:
         return self.failure_reason == "diverged"
 
     def deadlines(self) -> list[float]:
-        own = [self.request_deadline, self.grace_deadline, self.cancel_deadline]
+        own = [self.request_deadline, self.grace_deadline, self.cancel_deadline, self.retry_deadline]
         return own + [wait.deadline for wait in self.waits.values()]
 
     def start_deadline(self, now: float) -> None:

@@ -285,7 +285,7 @@ class MemoryTransport(Transport):
         task.traceback = error["traceback"]
         task.retry_after_seconds = error.get("retry_after_seconds")
         if error["retry"] and task.failures < task.fields.get("max_attempts", DEFAULT_ATTEMPTS):
-            self.cluster.move(task, "queued")
+            self.cluster.retry(task, task.retry_after_seconds or 0)
         else:
             reason = "diverged" if error.get("diverged") else "max_attempts" if error["retry"] else "agents_failed"
             self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"], reason)

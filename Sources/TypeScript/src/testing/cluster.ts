@@ -10,7 +10,7 @@ export function copy(value: unknown): Json {
   return parse(stringify(value));
 }
 
-/** Keeps tasks in memory, on a simulated clock in milliseconds. It retries without a backoff. */
+/** Keeps tasks in memory, on a simulated clock in milliseconds. Only an agent's own delay precedes a retry. */
 export class MemoryCluster {
   now = Date.now();
   readonly tasks: MemoryTask[] = [];
@@ -65,14 +65,22 @@ export class MemoryCluster {
     }
   }
 
-  #fail(task: MemoryTask, { message, retry = true, diverged, forget = [] }: Json): void {
+  #fail(task: MemoryTask, { message, retry = true, retry_after_seconds, diverged, forget = [] }: Json): void {
     for (const name of diverged ? [] : forget) {
       if (task.checkpoints.get(name)?.error) task.discard(task.checkpoints.get(name));
     }
     task.failures++;
     task.hasFailed = true;
-    if (retry && !diverged && task.failures < (task.fields.max_attempts ?? DEFAULT_ATTEMPTS)) this.move(task, "queued");
+    const hasAttempts = task.failures < (task.fields.max_attempts ?? DEFAULT_ATTEMPTS);
+    if (retry && !diverged && hasAttempts) this.#retry(task, retry_after_seconds ?? 0);
     else this.finish(task, task.isCancelling ? "cancelled" : "failed", message);
+  }
+
+  #retry(task: MemoryTask, seconds: number): void {
+    task.awaited = [];
+    this.move(task, "waiting");
+    task.retryDeadline = this.now + Math.ceil(seconds * 1_000);
+    this.review(task);
   }
 
   cancel(task: MemoryTask): void {
@@ -99,6 +107,7 @@ export class MemoryCluster {
       .flatMap((task) => [
         task.graceDeadline,
         task.cancelDeadline,
+        task.retryDeadline,
         ...[...task.waits.values()].map((wait) => wait.deadline),
       ])
       .reduce((next, moment) => (moment > this.now ? Math.min(next, moment) : next), Infinity);
@@ -115,7 +124,7 @@ export class MemoryCluster {
     const isWoken = task.status === "waiting" && task.awaited.some((name) => task.isReady(name, this.now));
     if (task.graceDeadline <= this.now) this.finish(task, "cancelled", "the task was cancelled");
     else if (task.cancelDeadline <= this.now && !task.isCancelling) this.cancel(task);
-    else if (isWoken) this.move(task, "queued");
+    else if (isWoken || task.retryDeadline <= this.now) this.move(task, "queued");
     else this.notify();
   }
 
@@ -129,10 +138,11 @@ export class MemoryCluster {
     if (task.parent) this.review(task.parent);
   }
 
-  /** Also ends the task's lease. */
+  /** Also ends the task's lease and its retry delay. */
   move(task: MemoryTask, status: Status): void {
     this.leases.delete(task.lease);
     task.status = status;
+    task.retryDeadline = Infinity;
     if (status === "queued") this.queue.add(task);
     else this.queue.delete(task);
     this.notify();

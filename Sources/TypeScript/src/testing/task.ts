@@ -46,6 +46,8 @@ export class MemoryTask {
   finishedAt = 0;
   graceDeadline = Infinity;
   cancelDeadline = Infinity;
+  /** The end of the delay that a failed attempt has set, during which the task is waiting. */
+  retryDeadline = Infinity;
   /** The body of the last `complete`. */
   completion: Json = {};
   error: string | null = null;
