@@ -110,6 +110,7 @@ class MemoryCluster:
         if task.instructions is None:
             task.instructions = {name: task.definition[name] for name in ("prompt", "model") if name in task.definition}
         task.unused_responses = list(task.model_responses)
+        task.used_responses = {}
         self.leases[task.lease] = task
         return task
 

@@ -86,9 +86,12 @@ class MemoryTask:
     # These come from an export.
     exported_job: Json = field(default_factory=dict)
     open_approval: Json | None = None
+    # From an export, or stored for `replay_model_calls`.
     model_responses: list[Json] = field(default_factory=list)
     # Those that the current attempt has not had.
     unused_responses: list[Json] = field(default_factory=list)
+    # Those that it has had, by the call's name and idempotency key.
+    used_responses: dict[tuple[str, str], Json] = field(default_factory=dict)
 
     @property
     def is_cancelling(self) -> bool:

@@ -1,15 +1,16 @@
 """Serves the worker protocol from a cluster in memory."""
 
+import contextlib
 import datetime
 import json
 import math
 from collections.abc import Callable, Mapping
 from typing import Any, NoReturn
 
-from .._transport.endpoints import Body, Transport
+from .._transport.endpoints import CONNECTION_ERRORS, Body, Transport
 from ..errors import APIError
 from ._cluster import MemoryCluster
-from ._model_responses import take_response
+from ._model_responses import identify, store_response, take_response
 from ._task import Json, MemoryTask, PendingWait
 
 PAGE_ENTRIES: int = 500
@@ -59,9 +60,19 @@ class MemoryTransport(Transport):
     ) -> tuple[int, str, bytes] | None:
         with self.cluster.changed:
             task = self.leased(lease)
-            if response := take_response(task.unused_responses, path, headers, body):
+            replays = task.job()["replay_model_calls"] and self.url != NO_MODELS_URL
+            call = identify(path, headers, body) if replays or task.model_responses else None
+            if call and (response := take_response(task, call)):
                 return 200, response["content_type"], response["body"].encode()
-            return (409, "application/json", DRY_REFUSAL) if task.is_dry else None
+            if task.is_dry:
+                return 409, "application/json", DRY_REFUSAL
+        if not (call and replays):
+            return None
+        status, content_type, content = self._call_model(path, headers, body)
+        with self.cluster.changed:
+            if status == 200 and lease in self.cluster.leases:
+                store_response(task, call, content_type, content.decode(), next(self.cluster.sequence))
+        return status, content_type, content
 
     def stream(self, path: str, *_: object, **__: object) -> NoReturn:
         raise _refusal(f"amas.testing does not serve {path}")
@@ -101,6 +112,18 @@ class MemoryTransport(Transport):
         if lease not in self.cluster.leases:
             raise APIError(409, {"type": "stale_lease", "title": "the lease has ended"})
         return self.cluster.leases[lease]
+
+    def _call_model(self, path: str, headers: Mapping[str, str], body: bytes) -> tuple[int, str, bytes]:
+        """Reads the whole response, which must be stored before its end reaches the agent."""
+        endpoint = self._endpoints[0]
+        try:
+            with contextlib.closing(endpoint.open()) as connection:
+                connection.request("POST", endpoint.root + path, body, {**headers, "accept-encoding": "identity"})
+                with connection.getresponse() as response:
+                    return response.status, response.getheader("Content-Type", "application/json"), response.read()
+        except CONNECTION_ERRORS as error:
+            failure = {"code": "bad_gateway", "message": f"the call to models_url {self.url} failed: {error}"}
+            return 502, "application/json", json.dumps({"error": failure}).encode()
 
     def _flush(self, request: Json) -> Json:
         results: list[Json] = []

@@ -41,7 +41,8 @@ export class MemoryCluster {
     task.claims++;
     task.lease = randomUUID();
     task.stream.discardUnfinished((name) => task.isStored(name));
-    task.unusedResponses = [...(task.exported?.model_responses ?? [])];
+    task.unusedResponses = [...task.modelResponses];
+    task.usedResponses.clear();
     this.leases.set(task.lease, task);
     return copy(task.job(this.agents.get(task.agent)?.definition, version));
   }

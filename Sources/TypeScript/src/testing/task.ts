@@ -56,8 +56,12 @@ export class MemoryTask {
   /** The step of an export, whose first claim is a dry replay with the outcome `replay`. */
   exported: Json;
   replay: Json;
-  /** The exported model responses that this attempt has not had. */
+  /** From an export, or stored for `replayModelCalls`. */
+  modelResponses: Json[] = [];
+  /** Those that this attempt has not had. */
   unusedResponses: Json[] = [];
+  /** Those that it has had, by the call's name and idempotency key. */
+  readonly usedResponses = new Map<string, Json>();
 
   constructor(agent: string, fields: Json) {
     this.agent = agent;

@@ -5,7 +5,7 @@ import type { CallOptions, ModelRequest, Transport } from "../transport/transpor
 import { type Json, parse } from "../values/json.ts";
 import { copy, type MemoryCluster } from "./cluster.ts";
 import type { MemoryConversation } from "./conversation.ts";
-import { takeResponse } from "./export.ts";
+import { identify, storeResponse, takeResponse } from "./model-responses.ts";
 import type { MemoryTask, Wait } from "./task.ts";
 
 const POLL_MILLISECONDS = 1_000;
@@ -63,18 +63,27 @@ export class MemoryTransport implements Transport {
 
   async callModel(request: ModelRequest): Promise<Response> {
     const { method, headers, body, signal } = request;
-    const task = this.#cluster.leases.get(headers.authorization?.split(" ")[1] ?? "");
+    const lease = headers.authorization?.split(" ")[1] ?? "";
+    const task = this.#cluster.leases.get(lease);
     if (!task) return modelError(401, "unauthenticated", "the key is not the ctx.apiKey of a running step");
-    const stored = task.exported && takeResponse(task.unusedResponses, request);
+    const replays = task.exported?.job.replay_model_calls ?? this.#cluster.agents.get(task.agent)?.definition.replay_model_calls;
+    const call = replays || task.modelResponses.length > 0 ? identify(request) : undefined;
+    const stored = call && takeResponse(task, call);
     if (stored) return stored;
     if (task.isDry) return modelError(409, "dry_replay", "a dry replay makes no new model call");
     if (this.url === NO_MODELS_URL) return modelError(404, "not_found", "the test has no model; pass modelsUrl");
-    return fetch(this.url + request.path, {
+    const response = await fetch(this.url + request.path, {
       method,
       headers,
       body: body.length > 0 ? (body as BodyInit) : null,
       signal,
     });
+    if (!call || !replays || response.status !== 200) return response;
+    // It must be stored before its end reaches the agent.
+    const text = await response.text();
+    const contentType = response.headers.get("content-type") ?? "application/json";
+    if (this.#cluster.leases.has(lease)) storeResponse(task, call, contentType, text);
+    return new Response(text, response);
   }
 
   redact(text: string): string {
