@@ -19,7 +19,7 @@ from ._cluster import MemoryCluster
 from ._conversation import MemoryConversation
 from ._export import Export, read_step, restore
 from ._interruptions import InterruptingTransport
-from ._messages import drop, messages_of
+from ._messages import discard_from, drop, messages_of
 from ._queue_tracking import track_queues
 from ._relay_detector import RelayDetector
 from ._task import MemoryTask
@@ -342,14 +342,22 @@ class Run:
         self._cluster.cancel(self._task)
         self._environment._settle()
 
-    def resume(self, *, drop_messages: Iterable[int] = ()) -> None:
-        """Continues a failed or replayed task from its checkpoints, without these positions of `messages`."""
+    def resume(self, *, from_checkpoint: str | None = None, drop_messages: Iterable[int] = ()) -> None:
+        """Continues a failed or replayed task from its checkpoints, without these positions of `messages`.
+
+        `from_checkpoint` discards that checkpoint and the later ones.
+        """
         if self.status not in ("failed", "replayed"):
             raise self._wrong_state("be resumed")
         if self._task.turn and list(self._cluster.conversation_of[self._task].turns)[-1] is not self._task:
             raise AssertionError(f"{self.task_type} cannot be resumed: its conversation has a later turn")
         with self._cluster.changed:
+            if from_checkpoint is not None and from_checkpoint not in self._task.checkpoints:
+                names = list(self._task.checkpoints)
+                raise ValueError(f"{self.task_type} has no checkpoint {from_checkpoint!r}; it has {names}")
             drop(self._task, drop_messages)
+            if from_checkpoint is not None:
+                discard_from(self._task, from_checkpoint)
         self._cluster.resume(self._task)
         self._environment._settle()
 

@@ -1,8 +1,9 @@
-"""Lists and drops the messages of a task in memory. The caller holds the cluster's lock."""
+"""Lists the messages of a task in memory, and discards what a resume removes. The caller holds the cluster's lock."""
 
 import math
 from collections.abc import Iterable
 
+from ._model_responses import is_inside
 from ._task import Json, Mail, MemoryTask
 
 _MESSAGE_FIELDS: set[str] = {"kind", "topic", "value", "sent_by"}
@@ -21,10 +22,28 @@ def drop(task: MemoryTask, positions: Iterable[int]) -> None:
     first = min([*dropped, len(receipts)])
     start = receipts[first]["sequence"] if first < len(receipts) else math.inf
     task.mailbox = [Mail(messages[position]) for position in range(first, len(messages)) if position not in dropped]
-    for name, entry in task.checkpoints.items():
-        if entry["sequence"] >= start:
-            kept = {field: entry[field] for field in ("name", "call", "sequence")}
-            task.checkpoints[name] = kept | {"pending": True, "discarded": True, "follows_dropped_message": True}
+    later = [entry for entry in task.checkpoints.values() if entry["sequence"] >= start]
+    _discard(task, later, start, {"follows_dropped_message": True})
+
+
+def discard_from(task: MemoryTask, name: str) -> None:
+    """Discards this checkpoint, those inside it and all later ones. Their messages return to the mailbox."""
+    start = task.checkpoints[name]["sequence"]
+
+    def is_discarded(entry: Json) -> bool:
+        return bool(entry["sequence"] >= start or entry["name"].startswith(f"{name}/"))
+
+    task.mailbox[:0] = [Mail(entry["value"]) for entry in _receipts(task) if is_discarded(entry)]
+    entries = list(filter(is_discarded, task.checkpoints.values()))
+    task.model_responses = [each for each in task.model_responses if not is_inside(each, entries)]
+    _discard(task, entries, start, {})
+
+
+def _discard(task: MemoryTask, entries: list[Json], start: float, flags: Json) -> None:
+    for entry in entries:
+        kept = {field: entry[field] for field in ("name", "call", "sequence", "follows_dropped_message") if field in entry}
+        task.checkpoints[entry["name"]] = kept | {"pending": True, "discarded": True} | flags
+    task.model_responses = [each for each in task.model_responses if each.get("sequence", 0) < start]
     task.approvals = {name: each for name, each in task.approvals.items() if each["sequence"] < start}
     task.rejections = {name: each for name, each in task.rejections.items() if each["sequence"] < start}
 

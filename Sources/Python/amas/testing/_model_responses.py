@@ -54,6 +54,11 @@ def store_response(task: MemoryTask, call: CallIdentity, content_type: str, body
     _note_use(task, call, response)
 
 
+def is_inside(response: Json, checkpoints: list[Json]) -> bool:
+    """Whether the function of one of these checkpoints has made the call."""
+    return any(_digest(entry["name"].encode()) in response["name"] for entry in checkpoints)
+
+
 def _note_use(task: MemoryTask, call: CallIdentity, response: Json) -> None:
     if call.idempotency_key:
         task.used_responses[call.name, call.idempotency_key] = response

@@ -44,6 +44,11 @@ export function storeResponse(task: MemoryTask, call: CallIdentity, contentType:
   noteUse(task, call, response);
 }
 
+/** Whether the function of one of these checkpoints has made the call. */
+export function isInside(response: Json, checkpoints: Json[]): boolean {
+  return checkpoints.some(({ name }) => response.name.includes(digest(name)));
+}
+
 function takeUnused(task: MemoryTask, call: CallIdentity): Json {
   const candidates = task.unusedResponses.filter((each) => each.name.includes(call.name));
   // The server first waits for the other branch to take its response. An export's may be those of other code.

@@ -107,14 +107,24 @@ export class Run {
     await this.#driver.settle();
   }
 
-  /** Continues a failed or replayed task from its checkpoints, without these positions of `messages`. */
-  async resume({ dropMessages }: { dropMessages?: readonly number[] } = {}): Promise<void> {
+  /**
+   * Continues a failed or replayed task from its checkpoints, without these positions of `messages`. `fromCheckpoint`
+   * discards that checkpoint and the later ones.
+   */
+  async resume(options: { fromCheckpoint?: string; dropMessages?: readonly number[] } = {}): Promise<void> {
+    const { fromCheckpoint, dropMessages } = options;
     const task = this.#task;
     if (task.status !== "failed" && task.status !== "replayed") throw this.#wrongState("be resumed");
     if (task.conversation && task.conversation.turns.at(-1) !== task) {
       throw new Error(`${task.agent} cannot be resumed: its conversation has a later turn`);
     }
+    const first = fromCheckpoint === undefined ? undefined : task.checkpoints.get(fromCheckpoint);
+    if (fromCheckpoint !== undefined && !first) {
+      const names = [...task.checkpoints.keys()].join(", ");
+      throw new RangeError(`${task.agent} has no checkpoint "${fromCheckpoint}"; it has ${names || "none"}`);
+    }
     if (dropMessages) task.dropMessages(dropMessages);
+    if (first) task.discardFrom(first);
     this.#driver.cluster.resume(task);
     await this.#driver.settle();
   }

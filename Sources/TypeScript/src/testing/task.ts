@@ -3,6 +3,7 @@
 import { randomUUID } from "node:crypto";
 import type { Json } from "../values/json.ts";
 import type { MemoryConversation } from "./conversation.ts";
+import { isInside } from "./model-responses.ts";
 import { MemoryStream } from "./stream.ts";
 
 /** A turn is `held` until the earlier ones have finished. */
@@ -151,10 +152,23 @@ export class MemoryTask {
     const first = Math.min(...positions, receipts.length);
     const kept = messages.filter((_, position) => position >= first && !positions.includes(position));
     this.mailbox = kept.map((message) => ({ message, sentAt: 0 }));
+    const start = receipts[first]?.sequence ?? Infinity;
     for (const entry of this.checkpoints.values()) {
-      if (entry.sequence >= (receipts[first]?.sequence ?? Infinity))
-        this.discard(entry, { discarded: true, follows_dropped_message: true });
+      if (entry.sequence >= start) this.discard(entry, { discarded: true, follows_dropped_message: true });
     }
+    this.modelResponses = this.modelResponses.filter(({ sequence = 0 }) => sequence < start);
+  }
+
+  /** Discards this checkpoint, those inside it and all later ones. Their messages return to the mailbox. */
+  discardFrom({ name, sequence: start }: Json): void {
+    const isDiscarded = (entry: Json): boolean => entry.sequence >= start || entry.name.startsWith(`${name}/`);
+    const receipts = this.#receipts().filter(isDiscarded);
+    this.mailbox.unshift(...receipts.map(({ value }) => ({ message: value, sentAt: 0 })));
+    const entries = [...this.checkpoints.values()].filter(isDiscarded);
+    for (const entry of entries) {
+      this.discard(entry, { discarded: true, follows_dropped_message: entry.follows_dropped_message });
+    }
+    this.modelResponses = this.modelResponses.filter((each) => (each.sequence ?? 0) < start && !isInside(each, entries));
   }
 
   #receipts(): Json[] {
