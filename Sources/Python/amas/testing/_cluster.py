@@ -25,6 +25,8 @@ class MemoryCluster:
         # By agent and key.
         self.conversations: dict[tuple[str, str], MemoryConversation] = {}
         self.conversation_of: dict[MemoryTask, MemoryConversation] = {}
+        # By `upload:ID`.
+        self.uploads: dict[str, bytes] = {}
         self.queue: deque[MemoryTask] = deque()
         self.leases: dict[str, MemoryTask] = {}
         self.sequence: itertools.count[int] = itertools.count(1)

@@ -3,10 +3,13 @@
 import copy
 import datetime
 import math
+import os
 import threading
 import time
+import uuid
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
@@ -114,6 +117,12 @@ class Environment:
         task = self._cluster.submit(task_type, parameters, **fields)
         self._settle()
         return Run(self, task)
+
+    def upload(self, source: str | os.PathLike[str] | bytes) -> str:
+        """Stores a file or bytes, and returns `upload:ID` for a task's `target` or parameters."""
+        upload = f"upload:{uuid.uuid4().hex}"
+        self._cluster.uploads[upload] = source if isinstance(source, bytes) else Path(source).read_bytes()
+        return upload
 
     def conversation(self, agent: str, key: str) -> "Conversation":
         check_conversation_key(key)

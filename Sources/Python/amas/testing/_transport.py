@@ -5,13 +5,15 @@ import datetime
 import json
 import math
 from collections.abc import Callable, Mapping
-from typing import Any, NoReturn
+from typing import Any
 
 from .._transport.endpoints import CONNECTION_ERRORS, Body, Transport
+from .._transport.responses import StreamedResponse
 from ..errors import APIError
 from ._cluster import MemoryCluster
 from ._model_responses import identify, store_response, take_response
 from ._task import Json, MemoryTask, PendingWait
+from ._uploads import response_with
 
 PAGE_ENTRIES: int = 500
 TAIL_ITEMS: int = 200
@@ -74,8 +76,17 @@ class MemoryTransport(Transport):
                 store_response(task, call, content_type, content.decode(), next(self.cluster.sequence))
         return status, content_type, content
 
-    def stream(self, path: str, *_: object, **__: object) -> NoReturn:
-        raise _refusal(f"amas.testing does not serve {path}")
+    def stream(self, path: str, headers: Mapping[str, str], body: bytes = b"", **_: object) -> StreamedResponse:
+        if path != "/work/upload":
+            raise _refusal(f"amas.testing does not serve {path}")
+        request = json.loads(body)
+        upload = f"upload:{request['upload_id']}"
+        with self.cluster.changed:
+            job = self.leased(request["lease"]).job()
+            if upload not in self.cluster.uploads or upload not in json.dumps([job["target"], job["parameters"]]):
+                detail = f"the task's target or parameters must name {upload}, from Environment.upload"
+                raise APIError(404, {"type": "not_found", "detail": detail})
+            return response_with(self.cluster.uploads[upload])
 
     def store(self, task: MemoryTask, request: Json, content: Json) -> None:
         name = request["name"]

@@ -14,6 +14,8 @@ export function copy(value: unknown): Json {
 export class MemoryCluster {
   now = Date.now();
   readonly tasks: MemoryTask[] = [];
+  /** By `upload:ID`. */
+  readonly uploads = new Map<string, Uint8Array>();
   readonly queue = new Set<MemoryTask>();
   readonly leases = new Map<string, MemoryTask>();
   readonly agents: ReadonlyMap<string, { definition: Json }>;
@@ -33,6 +35,12 @@ export class MemoryCluster {
     this.#startDeadline(task);
     if (!conversation || conversation.current === task) this.move(task, "queued");
     return task;
+  }
+
+  upload(content: Uint8Array): string {
+    const upload = `upload:${randomUUID().replaceAll("-", "")}`;
+    this.uploads.set(upload, Uint8Array.from(content));
+    return upload;
   }
 
   /** Returns the job. */

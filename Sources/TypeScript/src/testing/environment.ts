@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import type { SubmitOptions } from "../client/client.ts";
 import type { TurnOptions } from "../client/conversation.ts";
 import { conversationPath } from "../client/requests.ts";
@@ -57,6 +58,11 @@ export class Environment {
     const task = this.#driver.cluster.submit(taskType, { ...snakeCased(options), parameters });
     await this.#driver.settle();
     return new Run(this.#driver, task);
+  }
+
+  /** Stores the file at a path, or bytes. Returns `upload:ID` for a task's `target` or parameters. */
+  async upload(source: string | Uint8Array): Promise<string> {
+    return this.#driver.cluster.upload((typeof source === "string" ? await readFile(source) : source) as Uint8Array);
   }
 
   conversation(agent: string, key: string): Conversation {

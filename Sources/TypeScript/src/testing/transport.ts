@@ -1,8 +1,9 @@
 /** Serves the worker protocol from a cluster in memory. */
 
+import { createHash } from "node:crypto";
 import { APIError } from "../errors.ts";
 import type { CallOptions, ModelRequest, Transport } from "../transport/transport.ts";
-import { type Json, parse } from "../values/json.ts";
+import { type Json, parse, stringify } from "../values/json.ts";
 import { copy, type MemoryCluster } from "./cluster.ts";
 import type { MemoryConversation } from "./conversation.ts";
 import { identify, storeResponse, takeResponse } from "./model-responses.ts";
@@ -57,8 +58,18 @@ export class MemoryTransport implements Transport {
     return route === "flush" ? this.#flush(request.operations) : this.#serve(route, request);
   }
 
-  async stream(_method: string, path: string): Promise<Response> {
-    throw invalid(`amas/testing does not serve ${path}`);
+  async stream(_method: string, path: string, options: CallOptions = {}): Promise<Response> {
+    if (path !== "/work/upload") throw invalid(`amas/testing does not serve ${path}`);
+    const request = parse(String(options.body));
+    const upload = `upload:${request.upload_id}`;
+    const { target, parameters } = this.#leased(request.lease).fields;
+    const content = this.#cluster.uploads.get(upload);
+    if (!content || !stringify({ target, parameters }).includes(upload)) {
+      const detail = `the task's target or parameters must name ${upload}, from env.upload`;
+      throw new APIError(404, { type: "not_found", detail });
+    }
+    const digest = createHash("sha256").update(content).digest("hex");
+    return new Response(content as BodyInit, { headers: { "x-amas-sha256": digest } });
   }
 
   async callModel(request: ModelRequest): Promise<Response> {
