@@ -20,8 +20,12 @@ class MemoryStream:
         self._items: list[tuple[_Part, object]] = []
 
     def values(self) -> list[Any]:
+        return [value for value, is_kept in self.items() if is_kept]
+
+    def items(self) -> list[tuple[Any, bool]]:
+        """Each written value, and whether its part is still kept."""
         kept = set(self._parts.values())
-        return [value for part, value in self._items if part in kept]
+        return [(value, part in kept) for part, value in self._items]
 
     def notes(self) -> list[dict[str, str]]:
         return [{"name": name, "note": part.note} for name, part in self._parts.items() if part.note]

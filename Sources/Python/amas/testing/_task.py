@@ -51,6 +51,8 @@ class MemoryTask:
     # The worker's calls for this task, without heartbeats and stream items.
     calls: list[str] = field(default_factory=list)
     lines: list[Json] = field(default_factory=list)
+    # The `percent` and `message` of its last heartbeat that had them.
+    progress: Json = field(default_factory=dict)
     failures: int = 0
     retry_after_seconds: float | None = None
     # The end of that delay, during which the task is waiting.
@@ -70,6 +72,7 @@ class MemoryTask:
     cancel_deadline: float = math.inf
     data: Any = None
     summary: str | None = None
+    output: str | None = None
     error: str | None = None
     traceback: str = ""
     finished: threading.Event = field(default_factory=threading.Event)

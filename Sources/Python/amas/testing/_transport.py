@@ -100,6 +100,7 @@ class MemoryTransport(Transport):
         if "result" in request:
             task.data = request["result"]
             task.summary = request.get("summary")
+            task.output = request.get("output")
             if task.turn:
                 self.cluster.conversation_of[task].commit(request["conversation"])
             self.cluster.finish(task, "completed")
@@ -168,7 +169,7 @@ class MemoryTransport(Transport):
             has_task = self.cluster.changed.wait_for(lambda: self.cluster.queue, CLAIM_SECONDS if may_block else 0)
             return {"jobs": [self._job(self.cluster.claim())]} if has_task else None
         if path == "/work/heartbeat":
-            return self._heartbeat([entry["lease"] for entry in request["leases"]])
+            return self._heartbeat(request["leases"])
         if path == "/work/emit":
             _check_continuity(request["writes"])
             return {"accepted": [self._emit(write) for write in request["writes"]]}
@@ -180,8 +181,12 @@ class MemoryTransport(Transport):
             self._poll(task, request["lease"], request["name"])
         return self._calls[path](self.leased(request["lease"]), request)
 
-    def _heartbeat(self, leases: list[str]) -> Json:
+    def _heartbeat(self, entries: list[Json]) -> Json:
         held = self.cluster.leases
+        leases = [entry.pop("lease") for entry in entries]
+        for lease, progress in zip(leases, entries, strict=True):
+            if progress and lease in held:
+                held[lease].progress = progress
         if stale := [index for index, lease in enumerate(leases) if lease not in held]:
             errors = [{"field": f"leases[{index}]", "message": "the lease has ended"} for index in stale]
             raise APIError(409, {"type": "stale_lease", "errors": errors})

@@ -57,6 +57,7 @@ export class MemoryCluster {
 
   complete(task: MemoryTask, request: Json): void {
     task.completion = request;
+    task.log(request.lines);
     if ("result" in request) {
       task.conversation?.commit(request.conversation);
       this.finish(task, "completed");

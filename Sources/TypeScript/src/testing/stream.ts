@@ -13,8 +13,13 @@ export class MemoryStream {
   readonly #items: { part: Part; value: Json }[] = [];
 
   values(): Json[] {
+    return this.items().flatMap(([value, isKept]) => (isKept ? [value] : []));
+  }
+
+  /** Each written value, and whether its part is still kept. */
+  items(): [Json, boolean][] {
     const kept = new Set(this.#parts.values());
-    return this.#items.filter((item) => kept.has(item.part)).map((item) => item.value);
+    return this.#items.map(({ part, value }) => [value, kept.has(part)]);
   }
 
   /** Returns the number of accepted values. Those that the part already has are ignored. */

@@ -33,6 +33,9 @@ export class MemoryTask {
   readonly checkpoints = new Map<string, Json>();
   readonly waits = new Map<string, Wait>();
   readonly stream = new MemoryStream();
+  readonly lines: Json[] = [];
+  /** The `percent` and `message` of its last heartbeat that had them. */
+  progress: Json = {};
   mailbox: { message: Json; sentAt: number }[] = [];
   /** The waits that end its suspension. */
   awaited: string[] = [];
@@ -97,6 +100,12 @@ export class MemoryTask {
   discard({ name, call, sequence }: Json, flags: object = {}): void {
     if (call) this.checkpoints.set(name, { name, call, sequence, pending: true, ...flags });
     else this.checkpoints.delete(name);
+  }
+
+  /** The completion may repeat the lines that are being sent. */
+  log(lines: Json[] = []): void {
+    const last = this.lines.at(-1)?.attempt === this.claims ? this.lines.at(-1).number : 0;
+    for (const line of lines) if (line.number > last) this.lines.push({ ...line, attempt: this.claims });
   }
 
   isStored(name: string): boolean {

@@ -32,7 +32,7 @@ export class MemoryTransport implements Transport {
     send: (task, request) => this.#send(task, request),
     emit: (task, { writes }) => ({ accepted: writes.map((write: Json) => task.stream.write(write)) }),
     history: (task, request) => task.conversation?.page(request),
-    log: () => null,
+    log: (task, { lines }) => task.log(lines),
     complete: (task, request) => {
       this.beforeCompleting?.(task, request);
       this.#cluster.complete(this.#leased(request.lease), request);
@@ -127,7 +127,11 @@ export class MemoryTransport implements Transport {
   }
 
   #heartbeat(leases: Json[]): Json {
-    const tasks = leases.map(({ lease }) => this.#cluster.leases.get(lease));
+    const tasks = leases.map(({ lease, ...progress }) => {
+      const task = this.#cluster.leases.get(lease);
+      if (task && Object.keys(progress).length > 0) task.progress = progress;
+      return task;
+    });
     const errors = tasks.flatMap((task, index) => (task ? [] : { field: `leases[${index}]`, message: "it has ended" }));
     if (errors.length > 0) throw new APIError(409, { type: "stale_lease", errors });
     return { cancelling: tasks.flatMap((task, index) => (task?.isCancelling ? index : [])) };
