@@ -2,12 +2,15 @@
 
 import asyncio
 import datetime
+import json
 import re
 import uuid
 
 import amas
 import pytest
 from amas.testing import ApprovalRequest, Environment, ReplayError
+from amas.testing._cluster import MemoryCluster
+from amas.testing._transport import MemoryTransport
 from harness import PROJECT
 
 DAY = datetime.timedelta(days=1)
@@ -158,3 +161,66 @@ def test_a_started_task_keeps_its_prompt_until_it_is_resumed():
         assert run.error == "old"
         run.resume()
         assert run.error == "new"
+
+
+@pytest.mark.parametrize(("cancels", "seconds"), [(False, 90), (True, 0)])
+def test_the_delay_of_a_retry_passes_unless_the_task_is_cancelled(cancels, seconds):
+    def agent(ctx):
+        if ctx.attempt == 1:
+            raise amas.RetryLater("busy", 90)
+        return ctx.attempt
+
+    with Environment() as env:
+        env.add(agent, cancel_grace_seconds=600)
+        run = env.submit("agent")
+        assert (run.status, run.attempts) == ("waiting", 1)
+        if cancels:
+            run.cancel()
+        assert (run.result(), env.elapsed.total_seconds()) == (2, seconds)
+
+
+def test_a_resume_from_a_checkpoint_runs_its_inner_ones_again_and_returns_later_messages():
+    effects = []
+
+    def agent(ctx):
+        ctx.step("first", lambda: effects.append("first"))
+        ctx.step("outer", lambda: ctx.step("inner", lambda: effects.append("inner")))
+        note = ctx.receive("note")
+        if len(effects) == 2:
+            raise amas.NonRetryableError("once")
+        return note
+
+    with Environment(agent) as env:
+        run = env.submit("agent")
+        run.send("note", "kept")
+        with pytest.raises(ValueError, match="no checkpoint 'other'; it has .*outer"):
+            run.resume(from_checkpoint="other")
+        run.resume(from_checkpoint="outer")
+        assert (run.result(), effects) == ("kept", ["first", "inner", "inner"])
+
+
+def test_an_agent_reads_only_the_uploads_that_its_task_names(tmp_path):
+    def agent(ctx):
+        return ctx.read_upload(ctx.description).decode()
+
+    (tmp_path / "sales.csv").write_text("a,b")
+    with Environment(agent) as env:
+        upload = env.upload(tmp_path / "sales.csv")
+        assert env.submit("agent", {"files": [upload]}, description=upload).result() == "a,b"
+        assert f"must name {upload}" in env.submit("agent", description=upload).error
+
+
+def test_a_message_after_the_timeout_is_left_for_the_next_wait():
+    cluster = MemoryCluster()
+    task = cluster.submit("agent")
+    transport = MemoryTransport(cluster)
+    transport.call("POST", "/work/claim", b"{}")
+
+    def wait(name):
+        request = {"lease": task.lease, "name": name, "topics": ["note"], "seconds": 1, "take": True}
+        return transport.call("POST", "/work/wait", json.dumps(request).encode())["value"]
+
+    assert wait("first") is None
+    cluster.advance_to(cluster.now + 2)
+    cluster.send(task, "note", "late")
+    assert (wait("first"), wait("second")["value"]) == ({"kind": "timeout"}, "late")

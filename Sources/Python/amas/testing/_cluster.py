@@ -94,6 +94,8 @@ class MemoryCluster:
                 return
             if task.claims and (grace := task.definition.get("cancel_grace_seconds")):
                 task.grace_deadline = self.now + grace
+                if task.retry_deadline < math.inf:
+                    task.retry_deadline = self.now
                 self.review(task)
             else:
                 self.finish(task, "cancelled", "the task was cancelled")
@@ -158,9 +160,7 @@ class MemoryCluster:
             self.move(task, "queued")
         elif task.request_deadline <= self.now:
             self.reject(task, None, "timed out")
-        elif task.retry_deadline <= self.now:
-            self.move(task, "queued")
-        elif task.status == "waiting" and any(task.is_ready(name, self.now) for name in task.awaited):
+        elif task.status == "waiting" and task.can_continue(self.now):
             self.move(task, "queued")
         self.changed.notify_all()
 

@@ -62,9 +62,9 @@ def restore(cluster: MemoryCluster, step: Json) -> MemoryTask:
     task.mailbox = [Mail({"kind": "message", **message}) for message in step["messages"]]
     task.model_responses = step["model_responses"]
     task.is_dry = True
-    stored = [*step["checkpoints"], *task.approvals.values(), *task.rejections.values()]
+    stored = [*step["checkpoints"], *task.approvals.values(), *task.rejections.values(), *task.model_responses]
     with cluster.changed:
-        last = max([next(cluster.sequence), *(each["sequence"] for each in stored)])
+        last = max([next(cluster.sequence), *(each.get("sequence", 0) for each in stored)])
         cluster.sequence = itertools.count(last + 1)
         if job.get("cancelling"):
             task.grace_deadline = cluster.now + job["cancel_grace_seconds"]

@@ -41,7 +41,9 @@ def discard_from(task: MemoryTask, name: str) -> None:
 
 def _discard(task: MemoryTask, entries: list[Json], start: float, flags: Json) -> None:
     for entry in entries:
-        kept = {field: entry[field] for field in ("name", "call", "sequence", "follows_dropped_message") if field in entry}
+        kept = {
+            field: entry[field] for field in ("name", "call", "sequence", "follows_dropped_message") if field in entry
+        }
         task.checkpoints[entry["name"]] = kept | {"pending": True, "discarded": True} | flags
     task.model_responses = [each for each in task.model_responses if each.get("sequence", 0) < start]
     task.approvals = {name: each for name, each in task.approvals.items() if each["sequence"] < start}

@@ -159,6 +159,9 @@ class MemoryTask:
     def is_ready(self, name: str, now: float) -> bool:
         return name not in self.waits or self.outcome_of(self.waits[name], now) is not None
 
+    def can_continue(self, now: float) -> bool:
+        return self.retry_deadline <= now or any(self.is_ready(name, now) for name in self.awaited)
+
     def job(self) -> Json:
         return {
             "lease": self.lease,

@@ -97,6 +97,7 @@ export class MemoryCluster {
     if (!task.finishedSequence && !task.isCancelling) {
       const grace = task.claims > 0 ? this.agents.get(task.agent)?.definition.cancel_grace_seconds : 0;
       task.graceDeadline = this.now + (grace ?? 0) * 1_000;
+      if (task.retryDeadline < Infinity) task.retryDeadline = this.now;
       this.review(task);
     }
     for (const child of task.children.values()) if (!child.isDetached) this.cancel(child);

@@ -28,9 +28,9 @@ export function restore(cluster: MemoryCluster, step: Json): MemoryTask {
   task.claims = job.attempt - 1;
   task.mailbox = step.messages.map((message: Json) => ({ message: { kind: "message", ...message }, sentAt: 0 }));
   if (job.cancelling) task.graceDeadline = cluster.now + job.cancel_grace_seconds * 1_000;
-  for (const entry of step.checkpoints) {
-    task.checkpoints.set(entry.name, entry);
-    task.lastSequence = Math.max(task.lastSequence, entry.sequence);
+  for (const entry of step.checkpoints) task.checkpoints.set(entry.name, entry);
+  for (const { sequence = 0 } of [...step.checkpoints, ...step.model_responses]) {
+    task.lastSequence = Math.max(task.lastSequence, sequence);
   }
   return task;
 }

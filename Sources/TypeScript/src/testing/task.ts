@@ -177,7 +177,9 @@ export class MemoryTask {
     for (const entry of entries) {
       this.discard(entry, { discarded: true, follows_dropped_message: entry.follows_dropped_message });
     }
-    this.modelResponses = this.modelResponses.filter((each) => (each.sequence ?? 0) < start && !isInside(each, entries));
+    this.modelResponses = this.modelResponses.filter(
+      (each) => (each.sequence ?? 0) < start && !isInside(each, entries),
+    );
   }
 
   #receipts(): Json[] {

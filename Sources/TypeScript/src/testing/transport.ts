@@ -77,7 +77,8 @@ export class MemoryTransport implements Transport {
     const lease = headers.authorization?.split(" ")[1] ?? "";
     const task = this.#cluster.leases.get(lease);
     if (!task) return modelError(401, "unauthenticated", "the key is not the ctx.apiKey of a running step");
-    const replays = task.exported?.job.replay_model_calls ?? this.#cluster.agents.get(task.agent)?.definition.replay_model_calls;
+    const replays =
+      task.exported?.job.replay_model_calls ?? this.#cluster.agents.get(task.agent)?.definition.replay_model_calls;
     const call = replays || task.modelResponses.length > 0 ? identify(request) : undefined;
     const stored = call && takeResponse(task, call);
     if (stored) return stored;

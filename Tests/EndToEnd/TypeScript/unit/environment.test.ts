@@ -5,7 +5,7 @@ import { once } from "node:events";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, test } from "node:test";
-import { type Action, type AgentOptions, Cancelled, NonRetryableError, Worker } from "amas";
+import { type Action, type AgentOptions, Cancelled, NonRetryableError, RetryLater, Worker } from "amas";
 import { Environment, type EnvironmentOptions } from "amas/testing";
 
 const DAY = 86_400;
@@ -200,6 +200,43 @@ describe("the environment", { concurrency: true }, () => {
     const agent: Action<unknown> = async (ctx) => (await ctx.fetch(`${ctx.baseUrl}/models`)).text();
     assert.equal(await (await create({ modelsUrl }, agent).submit("agent")).result(), "/v1/models");
     assert.match(await (await create({}, agent).submit("agent")).result(), /pass modelsUrl/);
+  });
+
+  test("lets the delay of a retry pass, unless the task is cancelled", async () => {
+    const agent: Action<unknown> = (ctx) => {
+      if (ctx.attempt === 1) throw new RetryLater("busy", 90);
+      return ctx.attempt;
+    };
+    for (const cancels of [false, true]) {
+      const env = create({}, agent, { cancelGraceSeconds: 600 });
+      const run = await env.submit("agent");
+      assert.deepEqual([run.status, run.attempts], ["waiting", 1]);
+      if (cancels) await run.cancel();
+      assert.deepEqual([await run.result(), env.elapsed], [2, cancels ? 0 : 90]);
+    }
+  });
+
+  test("resumes from a checkpoint with its inner ones, and returns later messages", async () => {
+    const effects: string[] = [];
+    const env = create({}, async (ctx) => {
+      await ctx.step("first", () => effects.push("first"));
+      await ctx.step("outer", (ctx) => ctx.step("inner", () => effects.push("inner")));
+      const note = await ctx.receive("note");
+      if (effects.length === 2) throw new NonRetryableError("once");
+      return note;
+    });
+    const run = await env.submit("agent");
+    await run.send("note", "kept");
+    await assert.rejects(run.resume({ fromCheckpoint: "other" }), /no checkpoint "other"; it has .*outer/);
+    await run.resume({ fromCheckpoint: "outer" });
+    assert.deepEqual([await run.result(), effects], ["kept", ["first", "inner", "inner"]]);
+  });
+
+  test("serves only the uploads that a task names", async () => {
+    const env = create({}, async (ctx) => new TextDecoder().decode(await ctx.readUpload(ctx.description)));
+    const upload = await env.upload(new TextEncoder().encode("a,b"));
+    assert.equal(await (await env.submit("agent", { files: [upload] }, { description: upload })).result(), "a,b");
+    assert.match(String((await env.submit("agent", {}, { description: upload })).error), /must name upload:/);
   });
 
   test("explains its misuse", async () => {
