@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import functools
 import hashlib
 import json
 import logging
@@ -14,13 +15,11 @@ from urllib.parse import urlsplit
 
 import amas
 
-SETTINGS = json.loads(os.environ["CONFORMANCE"])
-RECEIVER = urlsplit(SETTINGS["receiver"])
+AGENTS = {}
+# By task and attempt, because the runs in memory have several workers in one process.
+RECEIVERS = {}
 log = logging.getLogger("conformance")
 log.setLevel(logging.INFO)
-worker = amas.Worker(
-    SETTINGS["queue"], **{name: SETTINGS[name] for name in ("slots", "lease_seconds", "idle_seconds", "grace_seconds")}
-)
 
 
 class Declined(Exception):
@@ -31,18 +30,33 @@ class Declined(Exception):
 
 def agent(**definition):
     def register(function):
-        if function.__name__ in SETTINGS["agents"]:
-            worker.agent(f"{worker.queue}_{function.__name__}", **definition)(function)
+        AGENTS[function.__name__] = function, definition
         return function
 
     return register
 
 
+def create_worker(settings, version=None):
+    def run(function, ctx):
+        RECEIVERS[ctx.task_id, ctx.attempt] = urlsplit(settings["receiver"])
+        return function(ctx)
+
+    options = {name: settings[name] for name in ("slots", "lease_seconds", "idle_seconds", "grace_seconds")}
+    worker = amas.Worker(settings["queue"], version=version, **options)
+    for name in settings["agents"]:
+        function, definition = AGENTS[name]
+        children = {"child_task_types": settings["child_task_types"]} if name in ("deadline", "parent") else {}
+        bound = functools.update_wrapper(functools.partial(run, function), function)
+        worker.agent(f"{worker.queue}_{name}", **definition, **children)(bound)
+    return worker
+
+
 async def report(ctx, **fields):
     body = json.dumps({"title": ctx.title, "task_id": ctx.task_id, "attempt": ctx.attempt, **fields})
-    reader, writer = await asyncio.open_connection(RECEIVER.hostname, RECEIVER.port)
+    receiver = RECEIVERS[ctx.task_id, ctx.attempt]
+    reader, writer = await asyncio.open_connection(receiver.hostname, receiver.port)
     with contextlib.closing(writer):
-        writer.write(f"POST {RECEIVER.path} HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        writer.write(f"POST {receiver.path} HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         return json.loads((await reader.read()).partition(b"\r\n\r\n")[2])
 
 
@@ -101,7 +115,7 @@ async def race(ctx):
     return winner
 
 
-@agent(child_task_types=SETTINGS["child_task_types"])
+@agent()
 async def deadline(ctx):
     child = await ctx.aspawn(ctx.agent.replace("deadline", "mailbox")) if "child" in ctx.parameters["waits"] else ""
     starts = {
@@ -238,7 +252,7 @@ async def child(ctx):
     return {"value": value, "parent": ctx.parent_id, "parameters": ctx.parameters}
 
 
-@agent(child_task_types=SETTINGS["child_task_types"])
+@agent()
 async def parent(ctx):
     children = []
     for each in ctx.parameters["children"]:
@@ -285,7 +299,8 @@ async def chat(ctx):
     if text == "fail":
         raise amas.NonRetryableError("the turn fails")
     if text == "delegate":
-        await ctx.aspawn(f"{worker.queue}_child", {"label": "job", "reports": True}, title=ctx.title, detached=True)
+        child_type = ctx.agent.replace("chat", "child")
+        await ctx.aspawn(child_type, {"label": "job", "reports": True}, title=ctx.title, detached=True)
     unfinished = [turn.checkpoints["reply"] for turn in ctx.unfinished_turns]
     return {"turn": ctx.turn, "history": await ctx.history.alast(1000), "unfinished": unfinished}
 
@@ -325,4 +340,5 @@ async def reporter(ctx):
     return amas.Result(digest, summary="a summary", output="a report")
 
 
-worker.run()
+if __name__ == "__main__":
+    create_worker(json.loads(os.environ["CONFORMANCE"])).run()

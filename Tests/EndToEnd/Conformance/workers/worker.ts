@@ -32,26 +32,53 @@ class Declined extends Error {
   }
 }
 
-const settings = JSON.parse(process.env.CONFORMANCE ?? "");
-const worker = new Worker(settings.queue, {
-  slots: settings.slots,
-  leaseSeconds: settings.lease_seconds,
-  idleSeconds: settings.idle_seconds,
-  graceSeconds: settings.grace_seconds,
-  errors: [Declined],
-});
+export interface Settings {
+  queue: string;
+  agents: string[];
+  receiver: string;
+  slots: number;
+  lease_seconds: number;
+  idle_seconds: number;
+  grace_seconds: number;
+  child_task_types: string[];
+}
+
+const agents = new Map<string, (worker: Worker, settings: Settings) => void>();
+/** By task and attempt, because the runs in memory have several workers in one process. */
+const receivers = new Map<string, string>();
 
 function agent<Input>(name: string, run: (ctx: Context<Input>) => Promise<unknown>, options?: AgentOptions): void {
-  if (settings.agents.includes(name)) worker.agent<Input>(`${settings.queue}_${name}`, run, options);
+  agents.set(name, (worker, settings) => {
+    const children = ["deadline", "parent"].includes(name) ? { childTaskTypes: settings.child_task_types } : {};
+    const bound = (ctx: Context<Input>): Promise<unknown> => {
+      receivers.set(`${ctx.taskId} ${ctx.attempt}`, settings.receiver);
+      return run(ctx);
+    };
+    worker.agent<Input>(`${settings.queue}_${name}`, bound, { ...options, ...children });
+  });
+}
+
+export function createWorker(settings: Settings, version?: string): Worker {
+  const worker = new Worker(settings.queue, {
+    version,
+    slots: settings.slots,
+    leaseSeconds: settings.lease_seconds,
+    idleSeconds: settings.idle_seconds,
+    graceSeconds: settings.grace_seconds,
+    errors: [Declined],
+  });
+  for (const name of settings.agents) agents.get(name)?.(worker, settings);
+  return worker;
 }
 
 async function report(ctx: Context<unknown>, fields: object): Promise<Instruction> {
   const body = JSON.stringify({ title: ctx.title, task_id: ctx.taskId, attempt: ctx.attempt, ...fields });
+  const receiver = String(receivers.get(`${ctx.taskId} ${ctx.attempt}`));
   // On Node 20, `fetch` costs each process a second of CPU time. One agent has it, for the promises that it leaves open.
   if (ctx.agent.endsWith("beside")) {
-    return (await (await fetch(settings.receiver, { method: "POST", body })).json()) as Instruction;
+    return (await (await fetch(receiver, { method: "POST", body })).json()) as Instruction;
   }
-  const [response] = await once(request(settings.receiver, { method: "POST" }).end(body), "response");
+  const [response] = await once(request(receiver, { method: "POST" }).end(body), "response");
   return (await json(response)) as Instruction;
 }
 
@@ -105,22 +132,16 @@ agent("race", async (ctx) => {
   return winner;
 });
 
-agent<{ seconds: number; waits: ("child" | "delay" | "note" | "approval")[] }>(
-  "deadline",
-  async (ctx) => {
-    const child = ctx.parameters.waits.includes("child")
-      ? await ctx.spawn(ctx.agent.replace("deadline", "mailbox"))
-      : "";
-    const starts = {
-      child: (): Promise<unknown> => ctx.join([child]),
-      delay: (): Promise<unknown> => ctx.delay(ctx.parameters.seconds),
-      note: (): Promise<unknown> => ctx.receive("note"),
-      approval: (): Promise<unknown> => ctx.approval("go"),
-    };
-    return Promise.race(ctx.parameters.waits.map((name) => starts[name]().then(() => [name])));
-  },
-  { childTaskTypes: settings.child_task_types },
-);
+agent<{ seconds: number; waits: ("child" | "delay" | "note" | "approval")[] }>("deadline", async (ctx) => {
+  const child = ctx.parameters.waits.includes("child") ? await ctx.spawn(ctx.agent.replace("deadline", "mailbox")) : "";
+  const starts = {
+    child: (): Promise<unknown> => ctx.join([child]),
+    delay: (): Promise<unknown> => ctx.delay(ctx.parameters.seconds),
+    note: (): Promise<unknown> => ctx.receive("note"),
+    approval: (): Promise<unknown> => ctx.approval("go"),
+  };
+  return Promise.race(ctx.parameters.waits.map((name) => starts[name]().then(() => [name])));
+});
 
 agent("loser", async (ctx) => {
   await Promise.race([ctx.receive("note"), ctx.delay(0.2)]);
@@ -231,24 +252,20 @@ agent<Child>("child", async (ctx) => {
   return { value, parent: ctx.parentId, parameters: ctx.parameters };
 });
 
-agent<{ type: string; children: Child[] }>(
-  "parent",
-  async (ctx) => {
-    const children: string[] = [];
-    for (const child of ctx.parameters.children) {
-      const id = await ctx.spawn(ctx.parameters.type, child, { title: ctx.title, detached: child.detached });
-      children.push(await mark(ctx, `spawn ${child.label}`, id));
-    }
-    const last = children.at(-1) as string;
-    const first = await ctx.select([], { children: [last, children[0] as string] });
-    await mark(ctx, "select", first.kind === "child" && [first.kind, first.task.id, first.task.status]);
-    await ctx.receive("cancel");
-    await mark(ctx, "cancel", await ctx.cancel(last));
-    const outcomes = (await ctx.join(children)).map(({ status, data, error }) => ({ status, data, error }));
-    return mark(ctx, "join", outcomes);
-  },
-  { childTaskTypes: settings.child_task_types },
-);
+agent<{ type: string; children: Child[] }>("parent", async (ctx) => {
+  const children: string[] = [];
+  for (const child of ctx.parameters.children) {
+    const id = await ctx.spawn(ctx.parameters.type, child, { title: ctx.title, detached: child.detached });
+    children.push(await mark(ctx, `spawn ${child.label}`, id));
+  }
+  const last = children.at(-1) as string;
+  const first = await ctx.select([], { children: [last, children[0] as string] });
+  await mark(ctx, "select", first.kind === "child" && [first.kind, first.task.id, first.task.status]);
+  await ctx.receive("cancel");
+  await mark(ctx, "cancel", await ctx.cancel(last));
+  const outcomes = (await ctx.join(children)).map(({ status, data, error }) => ({ status, data, error }));
+  return mark(ctx, "join", outcomes);
+});
 
 agent(
   "trip",
@@ -285,7 +302,8 @@ agent(
     ctx.history.extend(Array(copies).fill(await effect(ctx, "reply", text)));
     if (text === "fail") throw new NonRetryableError("the turn fails");
     if (text === "delegate") {
-      await ctx.spawn(`${settings.queue}_child`, { label: "job", reports: true }, { title: ctx.title, detached: true });
+      const childType = ctx.agent.replace("chat", "child");
+      await ctx.spawn(childType, { label: "job", reports: true }, { title: ctx.title, detached: true });
     }
     const unfinished = ctx.unfinishedTurns.map((turn) => turn.checkpoints.reply);
     return { turn: ctx.turn, history: await ctx.history.last(1000), unfinished };
@@ -332,4 +350,4 @@ agent("reporter", async (ctx) => {
   return new Result(digest, { summary: "a summary", output: "a report" });
 });
 
-await worker.run();
+if (process.env.CONFORMANCE) await createWorker(JSON.parse(process.env.CONFORMANCE)).run();
