@@ -15,6 +15,7 @@ import amas
 import pytest
 from harness import NODES, Cluster, Failure, Reply, eventually, typescript, unique
 from harness.provider import Provider
+from hosts import Host
 from runs import Report, Run
 from servers import json_reply, serving
 
@@ -27,10 +28,13 @@ TIMEOUT = 120
 
 @dataclass
 class Suite:
-    cluster: Cluster
+    # None if only runs in memory are selected.
+    cluster: Cluster | None
     provider: Provider
     # The command of each SDK's worker.
     commands: dict[str, Sequence[str]]
+    # The process with the clusters in memory, for each SDK that has them.
+    hosts: dict[str, Host]
     is_closed: bool = False
 
 
@@ -56,17 +60,17 @@ class Worker(subprocess.Popen):
 class Queue:
     def __init__(self, suite: Suite, sdk: str) -> None:
         self.suite = suite
-        self.cluster = suite.cluster
         self.sdk = sdk
         self.name = unique("queue_")
         self.runs: dict[str, Run] = {}
         self.workers: list[Worker] = []
+        # In memory, the agents of a crashed worker run until they notice it. Their reports are ignored.
+        self.crashed_workers: set[int] = set()
         self.is_closed = False
 
     def __enter__(self) -> "Queue":
         self.stack = contextlib.ExitStack()
-        self.client = self.stack.enter_context(amas.Client(self.node_urls(), self.cluster.key))
-        self._output = self.stack.enter_context(tempfile.TemporaryFile("a+", errors="replace"))
+        self._connect()
         self._receiver = self.stack.enter_context(serving(self._receive))
         return self
 
@@ -80,9 +84,7 @@ class Queue:
 
     def close(self) -> None:
         self.is_closed = True
-        for worker in self.workers:
-            worker.kill()
-            worker.wait()
+        self._kill_workers()
         for run in self.runs.values():
             for gate in run.gates.values():
                 gate.open()
@@ -106,20 +108,7 @@ class Queue:
             "child_task_types": [],
             **overrides,
         }
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("AMAS_")}
-        environment |= {"AMAS_URL": url or self.cluster.url, "AMAS_TOKEN": self.cluster.key}
-        environment |= {"CONFORMANCE": json.dumps(settings)} | ({"AMAS_VERSION": version} if version else {})
-        command = self.suite.commands.get(sdk or self.sdk) or pytest.skip(typescript.MISSING)
-        worker = Worker(command, env=environment, stdout=self._output, stderr=self._output, start_new_session=True)
-        self.workers.append(worker)
-        for agent in agents:
-            self._await_on_all_nodes(f"/agents/{settings['queue']}_{agent}", lambda _: True)
-        if version:
-            self._await_on_all_nodes(
-                f"/queues/{self.name}/versions",
-                lambda page: any(each["version"] == version and each["workers"] for each in page["versions"]),
-            )
-        return worker
+        return self._launch(settings, version, url, sdk)
 
     def new_run(self) -> Run:
         run = Run(self)
@@ -145,6 +134,32 @@ class Queue:
                 owner = run.title, act.label
                 assert act.key, f"{owner} has no idempotency key"
                 assert owners.setdefault(act.key, owner) == owner, "two checkpoints share an idempotency key"
+
+    def _connect(self) -> None:
+        self.cluster = self.suite.cluster
+        self.client = self.stack.enter_context(amas.Client(self.node_urls(), self.cluster.key))
+        self._output = self.stack.enter_context(tempfile.TemporaryFile("a+", errors="replace"))  # noqa: SIM115
+
+    def _launch(self, settings: dict[str, Any], version: str, url: str, sdk: str) -> Worker:
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("AMAS_")}
+        environment |= {"AMAS_URL": url or self.cluster.url, "AMAS_TOKEN": self.cluster.key}
+        environment |= {"CONFORMANCE": json.dumps(settings)} | ({"AMAS_VERSION": version} if version else {})
+        command = self.suite.commands.get(sdk or self.sdk) or pytest.skip(typescript.MISSING)
+        worker = Worker(command, env=environment, stdout=self._output, stderr=self._output, start_new_session=True)
+        self.workers.append(worker)
+        for agent in settings["agents"]:
+            self._await_on_all_nodes(f"/agents/{settings['queue']}_{agent}", lambda _: True)
+        if version:
+            self._await_on_all_nodes(
+                f"/queues/{self.name}/versions",
+                lambda page: any(each["version"] == version and each["workers"] for each in page["versions"]),
+            )
+        return worker
+
+    def _kill_workers(self) -> None:
+        for worker in self.workers:
+            worker.kill()
+            worker.wait()
 
     def _await_on_all_nodes(self, path: str, is_ready: Callable[[dict], bool]) -> None:
         def holds(node: str) -> bool:

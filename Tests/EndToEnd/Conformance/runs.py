@@ -61,6 +61,8 @@ class Run:
 
     def respond(self, report: Report) -> dict:
         with self._lock:
+            if report.worker in self.queue.crashed_workers:
+                return {}
             point = Point(report.kind, report.label, len(self.matching(report.kind, report.label)))
             self.reports.append(report)
             # The number of replays, and so of repeated marks, depends on timing.

@@ -12,6 +12,7 @@ from servers import LossyProxy, serving
 
 Scenario = Callable[[Run], None]
 Filter = Callable[[Point], bool]
+NEEDS_HTTP = pytest.mark.needs_server("a call in memory has no HTTP response that could be lost")
 
 
 def scenario(
@@ -23,7 +24,7 @@ def scenario(
     """
 
     def decorate(drive: Scenario) -> Callable:
-        @pytest.mark.parametrize("fault", ["kills", "lost_responses"])
+        @pytest.mark.parametrize("fault", ["kills", pytest.param("lost_responses", marks=NEEDS_HTTP)])
         def test(queue: Queue, fault: str) -> None:
             start = functools.partial(queue.start, *agents, **settings)
             if fault == "lost_responses":

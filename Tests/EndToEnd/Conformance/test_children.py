@@ -1,5 +1,6 @@
 """Children, also in another language."""
 
+import pytest
 from scenarios import scenario
 
 CHILDREN = [{"label": "good", "data": ["ü🙂", 0.5, None]}, {"label": "bad"}, {"label": "idle", "waits": True}]
@@ -23,6 +24,7 @@ def test_children_start_once_and_are_selected_cancelled_and_joined(run):
     drive_family(run, run.queue.agent_id("child"))
 
 
+@pytest.mark.needs_server("a cluster in memory runs the agents of one language")
 def test_a_suspended_parent_joins_children_in_another_language(queue, other_sdk):
     other = f"{queue.name}_other"
     queue.start("child", sdk=other_sdk, queue=other)

@@ -4,9 +4,12 @@ import contextlib
 import signal
 import time
 
+import pytest
 from harness import unique
 from harness.provider import Script
 from queues import LEASE_SECONDS, TIMEOUT, Queue
+
+pytestmark = pytest.mark.needs_server("it sends signals to the processes of workers and nodes")
 
 
 def hold_second_effect(queue):

@@ -3,6 +3,7 @@
 import random
 import time
 
+import pytest
 from queues import LEASE_SECONDS, TIMEOUT
 from scenarios import scenario
 
@@ -130,6 +131,7 @@ def test_rule_5_a_failing_task_harms_no_other(queue):
     assert bystander.attempts() == ["completed"]
 
 
+@pytest.mark.needs_server("it blocks the worker's process, in which a cluster in memory would run too")
 def test_rule_5_a_blocked_worker_keeps_its_leases(queue):
     queue.start("sequence", "unruly", lease_seconds=LEASE_SECONDS)
     bystander = queue.new_run()

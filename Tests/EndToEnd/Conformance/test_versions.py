@@ -100,6 +100,7 @@ def test_rule_6_a_rename_is_noticed_after_a_kill_inside_the_checkpoint(queue):
     assert run.acts == ["check", "charge"]
 
 
+@pytest.mark.needs_server("a cluster in memory runs the agents of one language")
 def test_rule_6_a_step_does_not_continue_in_another_language(queue, other_sdk):
     if queue.sdk == "custom":
         pytest.skip("the Python package does not recognise the checkpoints of a new SDK")
