@@ -53,8 +53,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     omitted = [item for item in items if is_in_memory(item) and item.get_closest_marker("needs_server")]
     config.hook.pytest_deselected(items=omitted)
     items[:] = [item for item in items if item not in omitted]
-    # The test without a queue leaves a node down.
-    items.sort(key=lambda item: "queue" not in item.fixturenames)
+    # The runs in memory must not slow those with real leases. The test without a queue leaves a node down.
+    items.sort(key=lambda item: ("queue" not in item.fixturenames, is_in_memory(item)))
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from memory import MemoryQueue
 from queues import LEASE_SECONDS, Queue, Worker
 from runs import Point, Run
 from servers import LossyProxy, serving
@@ -16,11 +17,16 @@ NEEDS_HTTP = pytest.mark.needs_server("a call in memory has no HTTP response tha
 
 
 def scenario(
-    *agents: str, sample: Filter | None = None, kills: int = 1, **settings: object
+    *agents: str,
+    sample: Filter | None = None,
+    sample_in_memory: Filter | None = None,
+    kills: int = 1,
+    **settings: object,
 ) -> Callable[[Scenario], Callable]:
     """Turns a function that drives one run into two tests. Without --all, `sample` chooses among the kill points.
 
     With --all, the points are divided among `kills` kills, because the reports of all held runs pass one receiver.
+    On a cluster in memory, only `sample_in_memory` chooses among them.
     """
 
     def decorate(drive: Scenario) -> Callable:
@@ -29,6 +35,8 @@ def scenario(
             start = functools.partial(queue.start, *agents, **settings)
             if fault == "lost_responses":
                 lose_responses(queue, start, drive)
+            elif isinstance(queue, MemoryQueue):
+                kill_at_every_point(queue, start, drive, sample_in_memory, 1)
             elif os.environ["TEST_ALL"] == "yes":
                 kill_at_every_point(queue, start, drive, None, kills)
             else:

@@ -29,7 +29,12 @@ def test_rule_1_keys_identify_calls_in_any_order(run):
 
 
 # The chains are alike, so the points of two stand for all.
-@scenario("chains", sample=lambda point: point.label.split()[-1] in ("0", "7", "last"), kills=4)
+@scenario(
+    "chains",
+    sample=lambda point: point.label.split()[-1] in ("0", "7", "last"),
+    sample_in_memory=lambda point: point.label in ("quote 7", "book 7"),
+    kills=4,
+)
 def test_rule_1_parallel_branches_with_shared_names_get_their_own_values(run):
     add_jitter(run)
     run.submit("chains", {"branches": True})
