@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type Json, parse, stringify } from "../values/json.ts";
-import type { MemoryConversation } from "./conversation.ts";
-import { MemoryTask, type Status } from "./task.ts";
+import { MemoryTask, type Status, type TurnConversation } from "./task.ts";
 
 const DEFAULT_ATTEMPTS = 3;
 
@@ -27,7 +26,7 @@ export class MemoryCluster {
     this.agents = agents;
   }
 
-  submit(agent: string, fields: Json, conversation?: MemoryConversation): MemoryTask {
+  submit(agent: string, fields: Json, conversation?: TurnConversation): MemoryTask {
     const task = new MemoryTask(agent, copy(fields));
     task.conversation = conversation;
     conversation?.turns.push(task);

@@ -3,7 +3,6 @@
 import { createHash } from "node:crypto";
 import type { ModelRequest } from "../transport/transport.ts";
 import type { Json } from "../values/json.ts";
-import type { MemoryTask } from "./task.ts";
 
 const STORED_PATHS = ["/v1/chat/completions", "/v1/responses", "/v1/messages", "/v1/embeddings"];
 const IGNORED_FIELDS = ["metadata", "prompt_cache_key"];
@@ -15,6 +14,15 @@ export interface CallIdentity {
   name: string;
   branch: string;
   idempotencyKey: string | null;
+}
+
+/** The part of a `MemoryTask` that keeps its model responses. */
+interface ResponseStore {
+  readonly modelResponses: Json[];
+  readonly unusedResponses: Json[];
+  readonly usedResponses: Map<string, Json>;
+  readonly exported?: Json;
+  lastSequence: number;
 }
 
 /** Undefined for a call whose response is never stored. */
@@ -32,12 +40,12 @@ export function identify(request: ModelRequest): CallIdentity | undefined {
 }
 
 /** An attempt gets each response once, unless it repeats an idempotency key. A branch prefers its own. */
-export function takeResponse(task: MemoryTask, call: CallIdentity): Response | undefined {
+export function takeResponse(task: ResponseStore, call: CallIdentity): Response | undefined {
   const stored = task.usedResponses.get(`${call.name} ${call.idempotencyKey}`) ?? takeUnused(task, call);
   return stored && new Response(stored.body, { headers: { "content-type": stored.content_type } });
 }
 
-export function storeResponse(task: MemoryTask, call: CallIdentity, contentType: string, body: string): void {
+export function storeResponse(task: ResponseStore, call: CallIdentity, contentType: string, body: string): void {
   const { name, branch } = call;
   const response = { name, branch, content_type: contentType, body, sequence: ++task.lastSequence };
   task.modelResponses.push(response);
@@ -49,7 +57,7 @@ export function isInside(response: Json, checkpoints: Json[]): boolean {
   return checkpoints.some(({ name }) => response.name.includes(digest(name)));
 }
 
-function takeUnused(task: MemoryTask, call: CallIdentity): Json {
+function takeUnused(task: ResponseStore, call: CallIdentity): Json {
   const candidates = task.unusedResponses.filter((each) => each.name.includes(call.name));
   // The server first waits for the other branch to take its response. An export's may be those of other code.
   const stored = candidates.find((each) => each.branch === call.branch) ?? (task.exported && candidates[0]);
@@ -59,7 +67,7 @@ function takeUnused(task: MemoryTask, call: CallIdentity): Json {
   return stored;
 }
 
-function noteUse(task: MemoryTask, call: CallIdentity, response: Json): void {
+function noteUse(task: ResponseStore, call: CallIdentity, response: Json): void {
   if (call.idempotencyKey) task.usedResponses.set(`${call.name} ${call.idempotencyKey}`, response);
 }
 

@@ -2,7 +2,6 @@
 
 import { randomUUID } from "node:crypto";
 import type { Json } from "../values/json.ts";
-import type { MemoryConversation } from "./conversation.ts";
 import { isInside } from "./model-responses.ts";
 import { MemoryStream } from "./stream.ts";
 
@@ -20,6 +19,16 @@ export interface Wait {
   decidedAt?: number;
 }
 
+/** The conversation of a turn. `MemoryConversation` implements it. */
+export interface TurnConversation {
+  readonly agent: string;
+  readonly turns: MemoryTask[];
+  readonly current: MemoryTask | undefined;
+  opening(task: MemoryTask): Json;
+  page(request: Json): Json;
+  commit(change?: Json): void;
+}
+
 export class MemoryTask {
   id = `task_${randomUUID().replaceAll("-", "")}`;
   readonly agent: string;
@@ -28,7 +37,7 @@ export class MemoryTask {
   status: Status = "held";
   parent: MemoryTask | undefined;
   isDetached = false;
-  conversation: MemoryConversation | undefined;
+  conversation: TurnConversation | undefined;
   readonly children = new Map<string, MemoryTask>();
   readonly checkpoints = new Map<string, Json>();
   readonly waits = new Map<string, Wait>();

@@ -5,9 +5,8 @@ import { APIError } from "../errors.ts";
 import type { CallOptions, ModelRequest, Transport } from "../transport/transport.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 import { copy, type MemoryCluster } from "./cluster.ts";
-import type { MemoryConversation } from "./conversation.ts";
 import { identify, storeResponse, takeResponse } from "./model-responses.ts";
-import type { MemoryTask, Wait } from "./task.ts";
+import type { MemoryTask, TurnConversation, Wait } from "./task.ts";
 
 const POLL_MILLISECONDS = 1_000;
 const LONGEST_WAIT_MILLISECONDS = 366 * 86_400_000;
@@ -228,7 +227,7 @@ export class MemoryTransport implements Transport {
     return this.#startChild(task, { ...request, task: turn, detached: true }, conversation);
   }
 
-  #startChild(task: MemoryTask, request: Json, conversation?: MemoryConversation): Json {
+  #startChild(task: MemoryTask, request: Json, conversation?: TurnConversation): Json {
     if (task.depth >= MOST_ANCESTORS) throw invalid(`a task can have ${MOST_ANCESTORS} ancestors`);
     if (!task.isStored(request.name)) {
       const child = this.#cluster.submit(request.task.task_type, request.task, conversation);
