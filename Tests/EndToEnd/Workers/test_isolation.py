@@ -67,9 +67,8 @@ def test_a_fault_ends_only_its_own_task(memory, serve_in_memory, fault, claims, 
     [("7", 7), (datetime.timedelta(minutes=1), 60), (float("inf"), 86_400), (-1, 0)]
     + [(value, None) for value in (None, "Wed, 21 Oct 2026 07:28:00 GMT", float("nan"), [])],
 )
-def test_the_delay_of_retry_later_is_read_leniently_also_in_a_group(memory, serve_in_memory, seconds, delay):
-    task = memory.submit(serve_in_memory(lambda ctx: in_a_group(amas.RetryLater("busy", seconds))), max_attempts=1)
-    assert task.finished.wait(TIMEOUT)
+def test_the_delay_of_retry_later_is_read_leniently_also_in_a_group(run_in_memory, seconds, delay):
+    task = run_in_memory(lambda ctx: in_a_group(amas.RetryLater("busy", seconds)))
     assert (task.error.split("\n")[0], task.retry_after_seconds) == ("busy", delay)
 
 

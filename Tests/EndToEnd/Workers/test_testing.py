@@ -170,7 +170,9 @@ def test_the_delay_of_a_retry_passes_unless_the_task_is_cancelled(cancels, secon
             raise amas.RetryLater("busy", 90)
         return ctx.attempt
 
-    with Environment() as env:
+    with Environment(agent) as env:
+        assert env.submit("agent").status == "completed"
+    with Environment(delay_retries=True) as env:
         env.add(agent, cancel_grace_seconds=600)
         run = env.submit("agent")
         assert (run.status, run.attempts) == ("waiting", 1)

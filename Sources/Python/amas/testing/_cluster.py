@@ -15,9 +15,9 @@ from ._task import Json, Mail, MemoryTask
 
 
 class MemoryCluster:
-    """Retries without a backoff, unless the agent sets a delay. `changed` guards all its state."""
+    """Retries without a backoff. `changed` guards all its state."""
 
-    def __init__(self, approves_all: bool = False) -> None:
+    def __init__(self, approves_all: bool = False, delays_retries: bool = False) -> None:
         self.changed: threading.Condition = threading.Condition()
         self.now: float = time.time()
         self.definitions: dict[str, Json] = {}
@@ -31,6 +31,7 @@ class MemoryCluster:
         self.leases: dict[str, MemoryTask] = {}
         self.sequence: itertools.count[int] = itertools.count(1)
         self.approves_all: bool = approves_all
+        self.delays_retries: bool = delays_retries
 
     def submit(self, agent: str, parameters: Mapping[str, object] | None = None, /, **fields: object) -> MemoryTask:
         body = json.loads(encode({"parameters": dict(parameters or {}), **fields}))
@@ -75,7 +76,7 @@ class MemoryCluster:
     def retry(self, task: MemoryTask, seconds: float) -> None:
         task.awaited = []
         self.move(task, "waiting")
-        task.retry_deadline = self.now + seconds
+        task.retry_deadline = self.now + (seconds if self.delays_retries else 0)
         self.review(task)
 
     def advance_to(self, moment: float) -> None:

@@ -50,6 +50,7 @@ class Environment:
     it only before its result, so that the replay is compared with an uninterrupted run.
     `models_url` is a server of your own that gets the calls to `ctx.base_url` under /v1.
     With a `version`, which defaults to that of the workers, a replay that diverges fails.
+    With `delay_retries`, a task waits for the delay of a `RetryLater`, as on a cluster.
     """
 
     def __init__(
@@ -60,10 +61,11 @@ class Environment:
         timeout: float = 60,
         models_url: str = NO_MODELS_URL,
         version: str | None = None,
+        delay_retries: bool = False,
     ) -> None:
         if interrupt not in (False, True, "end"):
             raise ValueError(f"interrupt is {interrupt!r}; it must be False, True or 'end'")
-        self._cluster: MemoryCluster = MemoryCluster(approve_all)
+        self._cluster: MemoryCluster = MemoryCluster(approve_all, delay_retries)
         self._started_at: float = self._cluster.now
         self._timeout: float = timeout
         version = version or next((each.version for each in agents if isinstance(each, Worker) and each.version), None)

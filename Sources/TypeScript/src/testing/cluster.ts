@@ -9,7 +9,7 @@ export function copy(value: unknown): Json {
   return parse(stringify(value));
 }
 
-/** Keeps tasks in memory, on a simulated clock in milliseconds. Only an agent's own delay precedes a retry. */
+/** Keeps tasks in memory, on a simulated clock in milliseconds. It retries without a backoff. */
 export class MemoryCluster {
   now = Date.now();
   readonly tasks: MemoryTask[] = [];
@@ -20,10 +20,13 @@ export class MemoryCluster {
   readonly agents: ReadonlyMap<string, { definition: Json }>;
   /** Called after every change that can end a wait or a lease. */
   readonly listeners = new Set<() => void>();
+  /** Whether a task waits for the delay of a `RetryLater`. */
+  readonly delaysRetries: boolean;
   #finished = 0;
 
-  constructor(agents: ReadonlyMap<string, { definition: Json }>) {
+  constructor(agents: ReadonlyMap<string, { definition: Json }>, delaysRetries = false) {
     this.agents = agents;
+    this.delaysRetries = delaysRetries;
   }
 
   submit(agent: string, fields: Json, conversation?: TurnConversation): MemoryTask {
@@ -88,7 +91,7 @@ export class MemoryCluster {
   #retry(task: MemoryTask, seconds: number): void {
     task.awaited = [];
     this.move(task, "waiting");
-    task.retryDeadline = this.now + Math.ceil(seconds * 1_000);
+    task.retryDeadline = this.now + (this.delaysRetries ? Math.ceil(seconds * 1_000) : 0);
     this.review(task);
   }
 

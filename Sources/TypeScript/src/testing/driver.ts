@@ -13,6 +13,8 @@ export interface EnvironmentOptions {
   /** Ends an agent's lease after every checkpoint and before its result; with "end", only before its result. */
   interrupt?: boolean | "end";
   approveAll?: boolean;
+  /** A task waits for the delay of a `RetryLater`, as on a cluster. */
+  delayRetries?: boolean;
   /** The real seconds after which an action throws a `TimeoutError`. The default is 60. */
   timeout?: number;
   /** The default is that of the workers. */
@@ -35,8 +37,9 @@ export class Driver {
   readonly #firstOutcomes = new Map<MemoryTask, Json>();
   #problem: Error | undefined;
 
-  constructor(settings: RunnerSettings, { interrupt, approveAll, modelsUrl, timeout = 60 }: EnvironmentOptions) {
-    this.cluster = new MemoryCluster(settings.agents);
+  constructor(settings: RunnerSettings, options: EnvironmentOptions) {
+    const { interrupt, approveAll, delayRetries, modelsUrl, timeout = 60 } = options;
+    this.cluster = new MemoryCluster(settings.agents, delayRetries);
     const transport = new MemoryTransport(this.cluster, approveAll, modelsUrl);
     if (interrupt) transport.beforeCompleting = (task, request) => this.#checkReplay(task, request);
     if (interrupt === true) transport.afterStoring = (task, name) => this.#interruptAfter(task, name);

@@ -22,7 +22,14 @@ export class Environment {
   readonly #start: number;
 
   constructor(workers: Worker | readonly Worker[] = [], options: EnvironmentOptions = {}) {
-    checkOptions("Environment", options, ["interrupt", "approveAll", "timeout", "version", "modelsUrl"]);
+    checkOptions("Environment", options, [
+      "interrupt",
+      "approveAll",
+      "timeout",
+      "version",
+      "modelsUrl",
+      "delayRetries",
+    ]);
     if (![undefined, false, true, "end"].includes(options.interrupt))
       throw new TypeError('interrupt must be true, false or "end"');
     const all = [workers].flat().map((worker) => worker.settings);

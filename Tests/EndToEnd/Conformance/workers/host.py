@@ -71,7 +71,7 @@ class Queue:
 
     def __init__(self, models_url):
         self.models_url = models_url
-        self.environment = UnsettledEnvironment()
+        self.environment = UnsettledEnvironment(delay_retries=True)
         self.cluster = self.environment._cluster
         self.clock_offset = self.cluster.now - time.monotonic()
         self.transports = []

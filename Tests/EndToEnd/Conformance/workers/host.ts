@@ -22,7 +22,7 @@ const HEARTBEAT_MILLISECONDS = 500;
 /** Its methods are the commands. */
 class Queue {
   #agents = new Map();
-  #cluster = new MemoryCluster(this.#agents);
+  #cluster = new MemoryCluster(this.#agents, true);
   /** Actions return at once, because a scenario holds agents in their reports. */
   #driver = { cluster: this.#cluster, settle: async () => {} };
   #clockOffset = this.#cluster.now - performance.now();

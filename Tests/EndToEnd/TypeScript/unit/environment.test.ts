@@ -207,8 +207,9 @@ describe("the environment", { concurrency: true }, () => {
       if (ctx.attempt === 1) throw new RetryLater("busy", 90);
       return ctx.attempt;
     };
+    assert.equal((await create({}, agent).submit("agent")).status, "completed");
     for (const cancels of [false, true]) {
-      const env = create({}, agent, { cancelGraceSeconds: 600 });
+      const env = create({ delayRetries: true }, agent, { cancelGraceSeconds: 600 });
       const run = await env.submit("agent");
       assert.deepEqual([run.status, run.attempts], ["waiting", 1]);
       if (cancels) await run.cancel();
