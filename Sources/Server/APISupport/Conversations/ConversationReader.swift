@@ -186,7 +186,7 @@ package struct ConversationReader: RequestHandler {
 
     func wait(from first: ClusterState, until isReady: (ClusterState) -> Bool) async throws(Problem) -> ClusterState {
         // PostgreSQL may have later turns, and nothing in the response would show that it is outdated.
-        if cluster.isRolledBack { throw Problem(.notReady, Cluster.rollbackReason) }
+        if RollbackRecord(in: first)?.stopsWork == true { throw Problem(.notReady, Cluster.rollbackReason) }
         var state = first
         let deadline = ContinuousClock.now + Self.loadTimeout
         while !isReady(state) {
