@@ -33,7 +33,10 @@ struct BatchComparison {
         var brokenChains: Set<UInt32> = []
         let count = 1 + generator.random.below(8)
         for place in 1...count {
-            let command = generator.batchedCommand(single.state, isLast: place == count)
+            var command = generator.batchedCommand(single.state, isLast: place == count)
+            while place > 1, Self.namesEpoch(in: command, after: origin.index, entries: count) {
+                command = generator.batchedCommand(single.state, isLast: place == count)
+            }
             let outcome = brokenChains.contains(command.chain) ? nil : try single.applyAlone(command)
             if outcome?.breaksChain == true { brokenChains.insert(command.chain) }
             batch.commands.append(command)
@@ -50,6 +53,13 @@ struct BatchComparison {
         // The index of the entry is the epoch of an assignment.
         if Set(result.assigned).count < result.assigned.count { found.append("a task is assigned twice") }
         return found
+    }
+
+    /// An epoch is the index of an entry, so it differs between a batch and its commands one by one. No proposer can
+    /// know an epoch that its own batch creates.
+    private static func namesEpoch(in command: BatchedCommand, after origin: LogIndex, entries: Int) -> Bool {
+        let text = command.textFormatString()
+        return (1...UInt64(entries)).contains { text.contains("epoch: \(origin.rawValue + $0)\n") }
     }
 
     private mutating func note(_ command: BatchedCommand, _ outcome: Outcome?) {
