@@ -7,7 +7,7 @@ extension AgentView {
 }
 
 extension AgentDeclaration {
-    /// Of one whose tools this node does not have: made on a newer one.
+    /// Declares a stored agent whose tools this node lacks, because a newer release has defined it.
     init(lacking view: AgentView) {
         self.init(
             id: AgentID(rawValue: view.id), name: view.record.spec.name, description: view.record.spec.description_p,
