@@ -15,7 +15,9 @@ package struct RouteAuthorizer: RequestHandler {
 
     /// Wraps the handler in the checks, so that no handler can omit them. They run before the idempotency key is looked
     /// up: a repeated request needs the same rights as the first.
-    package func guarded(_ route: Route) -> Route {
+    package func guarded(_ route: Route) -> Route { authorized(route).refusingOutdatedTasks(of: cluster) }
+
+    private func authorized(_ route: Route) -> Route {
         guard route.isAboutTask, let permission = route.access.permissions.first else {
             return closedToLimitedKeys(consented(route))
         }

@@ -1,4 +1,7 @@
+import Access
+import ClusterState
 import Orchestration
+import Storage
 
 extension Route {
     /// A node that has not caught up since its start knows no agent, task or user for certain. It must not refuse a
@@ -14,6 +17,24 @@ extension Route {
                 throw Problem(.notReady, "this node has not caught up with the cluster yet")
             }
         }
+        return result
+    }
+
+    /// PostgreSQL may have a later outcome of any task, and nothing in a response would show that it is outdated.
+    func refusingOutdatedTasks(of cluster: any ClusterService) -> Route {
+        let permissions = access.permissions
+        guard !permissions.isEmpty, permissions.allSatisfy({ $0.rawValue.hasPrefix("task:") }) else { return self }
+        let refusing = { (handler: @escaping Handler) -> Handler in
+            { call throws(Problem) in
+                if RollbackRecord(in: cluster.state)?.stopsWork == true {
+                    throw Problem(.notReady, Cluster.rollbackReason)
+                }
+                return try await handler(call)
+            }
+        }
+        var result = self
+        result.handler = refusing(handler)
+        result.tokenHandler = tokenHandler.map { TokenHandler($0.operation, handle: refusing($0.handle)) }
         return result
     }
 }
