@@ -45,12 +45,15 @@ def test_a_log_that_has_grown_past_the_database_waits_for_the_operator(own_clust
     agent, other, chat = Agent(cluster, "node1"), Agent(cluster, "node1"), Chat(cluster)
     assert agent.send("POST", "/cluster/accept-rollback").status == 409
     chat.turn("old")
+    deleted = Chat(cluster)
+    deleted.turn("private")
     shipped = agent.submit()
     await_saved(cluster)
     take_snapshots(cluster)
     await_readiness(cluster)
     agent.work("complete", eventually(agent.claim, "the task"), result="shipped")
     chat.turn("new")
+    deleted.api("DELETE", deleted.path)
     removed = Agent(cluster, "node1")
     agent.api("DELETE", f"/agents/{removed.name}")
     await_stored(cluster, shipped)
@@ -79,8 +82,9 @@ def test_a_log_that_has_grown_past_the_database_waits_for_the_operator(own_clust
     for path, body in ("/tasks", {"title": "t", "task_type": agent.name}), ("/work/claim", claim):
         refusal = agent.send("POST", path, body)
         assert refusal.status == 503 and REMEDY in refusal.text
-    outdated = agent.send("GET", chat.path)
-    assert outdated.status == 503 and REMEDY in outdated.text
+    for path in chat.path, "/tasks", f"/tasks/{shipped}", f"/tasks/{shipped}/journal":
+        outdated = agent.send("GET", path)
+        assert outdated.status == 503 and REMEDY in outdated.text, path
     plan = json.loads(command(cluster, "cluster", "accept-rollback", "--dry-run", "-o", "json"))
     assert (plan["generation"], plan["finished_tasks"]) == (2, 1)
     assert {change["resource"] for change in plan["undone"]} == {f"agent/{removed.name}"}
@@ -96,4 +100,5 @@ def test_a_log_that_has_grown_past_the_database_waits_for_the_operator(own_clust
     command(cluster, "task", "resume", "--error", "accept-loss", "--since", "1h")
     chat.commit(chat.next_job(), "resumed")
     assert chat.history() == ["old", "new", "resumed"]
+    eventually(lambda: not deleted.exists(), "the deletion to stand")
     command(cluster, "audit", "verify")

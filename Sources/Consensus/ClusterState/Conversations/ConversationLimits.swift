@@ -32,7 +32,7 @@ public enum ConversationLimits {
     /// The limit applies to evicted, lost and deleted conversations separately.
     static let tombstones = 50_000
     public static let historyGaps = 32
-    static let conversationsPerBatch = 256
+    public static let conversationsPerBatch = 256
     /// One conversation adds at most this much to a batch, and a batch ends with the one that reaches it.
     static let batchRows: UInt64 = 4_096
     static let batchBytes: UInt64 = 2 << 20

@@ -3,8 +3,8 @@ public import Postgres
 
 /// Reads the audit chain from PostgreSQL, and finds whether anybody has changed it there.
 public final class AuditQueries: Sendable {
-    private let pool: PostgresPool
-    private let limits: StorageLimits
+    let pool: PostgresPool
+    let limits: StorageLimits
 
     public init(pool: PostgresPool, limits: StorageLimits = StorageLimits()) {
         self.pool = pool
