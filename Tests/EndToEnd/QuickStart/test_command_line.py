@@ -246,6 +246,9 @@ def test_tasks_are_cancelled_by_type_status_and_age(amas):
     assert selected("--type", "flood") == selected("--type", "flood", "--status", "pending") == [new, middle, old]
     assert selected("--type", "flood", "--status", "waiting_approval") == []
     assert selected("--since", since) == [new, middle]
+    assert selected("--type", "flood", "--type", "wanted") == [new, middle, wanted, old]
+    assert selected(old, new) == [old, new]
+    assert "not found" in amas("task", "cancel", "--dry-run", old, "task_" + "0" * 26, code=1)
 
     lines = amas("task", "cancel", "--type", "flood", "--since", since, "--json").splitlines()
     assert [json.loads(line) for line in lines] == [{"task_id": each, "cancelled": True} for each in (new, middle)]

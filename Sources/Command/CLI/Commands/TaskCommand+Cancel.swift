@@ -19,7 +19,7 @@ extension TaskCommand {
 
         @OptionGroup var options: ClientOptions
         @Argument(help: ArgumentHelp("Task IDs.", valueName: "id")) var ids: [String] = []
-        @Option(help: "Only tasks of this type.") var type: String?
+        @Option(help: "Only tasks of this type. Repeatable.") var type: [String] = []
         @Option(help: "Only tasks with this status: pending, assigned, executing or waiting_approval. Repeatable.")
         var status: [String] = []
         @Option(
@@ -30,14 +30,14 @@ extension TaskCommand {
         @Flag(help: "Print the IDs of the selected tasks, and cancel none.") var dryRun = false
 
         func validate() throws {
-            let selects = type != nil || !status.isEmpty || since != nil
+            let selects = !type.isEmpty || !status.isEmpty || since != nil
             if ids.isEmpty, !selects {
                 throw ValidationError("give task IDs, or select tasks with --type, --status or --since")
             }
             if !ids.isEmpty, selects {
                 throw ValidationError("give either task IDs or options that select tasks, not both")
             }
-            if type == "" { throw ValidationError("--type must not be empty") }
+            if type.contains("") { throw ValidationError("--type must not be empty") }
             if let other = status.first(where: { !Self.statuses.contains($0) }) {
                 throw ValidationError("--status is \(other); use one of \(Self.statuses.joined(separator: ", "))")
             }
@@ -51,6 +51,7 @@ extension TaskCommand {
             let selected = try await selectedIDs(client)
             if selected.isEmpty { return Terminal.error("no unfinished task matches") }
             if dryRun {
+                for id in ids { _ = try await client.request(.get, "/api/v1/tasks/\(id.percentEncoded)") }
                 for id in selected { Terminal.output(id) }
                 return
             }
@@ -82,16 +83,17 @@ extension TaskCommand {
         private func selectedIDs(_ client: ClusterClient) async throws(CommandFailure) -> [String] {
             guard ids.isEmpty else { return ids }
             var path = "/api/v1/tasks?detail=summary&limit=500&consistency=strong"
-            if let type { path += "&task_type=\(type.percentEncoded)" }
             if let time = since.flatMap({ FailureOptions.time($0, now: WallTime.system()) }) {
                 path += "&created_after=\(time.rfc3339.percentEncoded)"
             }
             let wanted = status.isEmpty ? Self.statuses : status
+            let typeFilters = type.isEmpty ? [""] : type.map { "&task_type=\($0.percentEncoded)" }
             var tasks: [String: JSONValue] = [:]
             // The way back finds a task that has moved to a status which was already listed.
             for status in wanted + wanted.dropLast().reversed() {
-                for task in try await client.list("\(path)&status=\(status)", "tasks")["tasks"]?.arrayValue ?? [] {
-                    tasks[TaskPrinting.plain(task["task_id"])] = task
+                for filter in typeFilters {
+                    let page = try await client.list("\(path)&status=\(status)\(filter)", "tasks")
+                    for task in page["tasks"]?.arrayValue ?? [] { tasks[TaskPrinting.plain(task["task_id"])] = task }
                 }
             }
             let created: [(time: String, id: String)] = tasks.map { (TaskPrinting.plain($1["created_at"]), $0) }
