@@ -335,7 +335,8 @@ nonisolated extension UserSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: UserSpec, rhs: UserSpec) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: UserSpec, rhs: UserSpec) -> Bool {
     if lhs.displayName != rhs.displayName {return false}
     if lhs.email != rhs.email {return false}
     if lhs.roles != rhs.roles {return false}
@@ -448,7 +449,8 @@ nonisolated extension CredentialSpec: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CredentialSpec, rhs: CredentialSpec) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CredentialSpec, rhs: CredentialSpec) -> Bool {
     if lhs.owner != rhs.owner {return false}
     if lhs.kind != rhs.kind {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -499,7 +501,8 @@ nonisolated extension LoginCredential: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: LoginCredential, rhs: LoginCredential) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: LoginCredential, rhs: LoginCredential) -> Bool {
     if lhs.refreshSha256 != rhs.refreshSha256 {return false}
     if lhs.previousSha256 != rhs.previousSha256 {return false}
     if lhs.refreshedWall != rhs.refreshedWall {return false}
@@ -554,7 +557,8 @@ nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: KeyCredential, rhs: KeyCredential) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: KeyCredential, rhs: KeyCredential) -> Bool {
     if lhs.title != rhs.title {return false}
     if lhs.secretSha256 != rhs.secretSha256 {return false}
     if lhs.scopes != rhs.scopes {return false}
@@ -593,7 +597,8 @@ nonisolated extension SigningKeyCredential: SwiftProtobuf.Message, SwiftProtobuf
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SigningKeyCredential, rhs: SigningKeyCredential) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SigningKeyCredential, rhs: SigningKeyCredential) -> Bool {
     if lhs.jwk != rhs.jwk {return false}
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -614,7 +619,8 @@ nonisolated extension SpentCredential: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SpentCredential, rhs: SpentCredential) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SpentCredential, rhs: SpentCredential) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -671,7 +677,8 @@ nonisolated extension Act: SwiftProtobuf.Message, SwiftProtobuf._MessageImplemen
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Act, rhs: Act) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Act, rhs: Act) -> Bool {
     if lhs.actor != rhs.actor {return false}
     if lhs.action != rhs.action {return false}
     if lhs.resource != rhs.resource {return false}

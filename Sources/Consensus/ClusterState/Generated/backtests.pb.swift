@@ -550,7 +550,8 @@ nonisolated extension BacktestSpec: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestSpec, rhs: BacktestSpec) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestSpec, rhs: BacktestSpec) -> Bool {
     if lhs._grant != rhs._grant {return false}
     if lhs.team != rhs.team {return false}
     if lhs.agent != rhs.agent {return false}
@@ -598,7 +599,8 @@ nonisolated extension BacktestOwner: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestOwner, rhs: BacktestOwner) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestOwner, rhs: BacktestOwner) -> Bool {
     if lhs.user != rhs.user {return false}
     if lhs.team != rhs.team {return false}
     if lhs.assignee != rhs.assignee {return false}
@@ -716,7 +718,8 @@ nonisolated extension BacktestRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestRecord, rhs: BacktestRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestRecord, rhs: BacktestRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -771,7 +774,8 @@ nonisolated extension ModelTotals: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ModelTotals, rhs: ModelTotals) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ModelTotals, rhs: ModelTotals) -> Bool {
     if lhs.costMicroUsd != rhs.costMicroUsd {return false}
     if lhs.tokens != rhs.tokens {return false}
     if lhs.milliseconds != rhs.milliseconds {return false}
@@ -843,7 +847,8 @@ nonisolated extension BacktestRun: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestRun, rhs: BacktestRun) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestRun, rhs: BacktestRun) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.step != rhs.step {return false}
     if lhs.replay != rhs.replay {return false}
@@ -886,7 +891,8 @@ nonisolated extension BacktestPlace: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestPlace, rhs: BacktestPlace) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestPlace, rhs: BacktestPlace) -> Bool {
     if lhs.backtest != rhs.backtest {return false}
     if lhs.run != rhs.run {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -945,7 +951,8 @@ nonisolated extension BacktestReport: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestReport, rhs: BacktestReport) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestReport, rhs: BacktestReport) -> Bool {
     if lhs.outcomeCode != rhs.outcomeCode {return false}
     if lhs._before != rhs._before {return false}
     if lhs._reused != rhs._reused {return false}
@@ -989,7 +996,8 @@ nonisolated extension BacktestComparison: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestComparison, rhs: BacktestComparison) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestComparison, rhs: BacktestComparison) -> Bool {
     if lhs.checkpoint != rhs.checkpoint {return false}
     if lhs.message != rhs.message {return false}
     if lhs.rows != rhs.rows {return false}
@@ -1033,7 +1041,8 @@ nonisolated extension ComparisonRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ComparisonRow, rhs: ComparisonRow) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ComparisonRow, rhs: ComparisonRow) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs._before != rhs._before {return false}
     if lhs._after != rhs._after {return false}
@@ -1077,7 +1086,8 @@ nonisolated extension BacktestScored: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestScored, rhs: BacktestScored) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestScored, rhs: BacktestScored) -> Bool {
     if lhs._place != rhs._place {return false}
     if lhs.score != rhs.score {return false}
     if lhs.costMicroUsd != rhs.costMicroUsd {return false}
@@ -1113,7 +1123,8 @@ nonisolated extension BacktestEnded: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestEnded, rhs: BacktestEnded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestEnded, rhs: BacktestEnded) -> Bool {
     if lhs.backtest != rhs.backtest {return false}
     if lhs.deletes != rhs.deletes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1176,7 +1187,8 @@ nonisolated extension TurnRecording: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TurnRecording, rhs: TurnRecording) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TurnRecording, rhs: TurnRecording) -> Bool {
     if lhs.start != rhs.start {return false}
     if lhs.historyStart != rhs.historyStart {return false}
     if lhs.historyEnd != rhs.historyEnd {return false}

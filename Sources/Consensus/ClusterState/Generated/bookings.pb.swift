@@ -126,7 +126,8 @@ nonisolated extension BookingID: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BookingID, rhs: BookingID) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BookingID, rhs: BookingID) -> Bool {
     if lhs.bootID != rhs.bootID {return false}
     if lhs.number != rhs.number {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -165,7 +166,8 @@ nonisolated extension Booking: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Booking, rhs: Booking) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Booking, rhs: Booking) -> Bool {
     if lhs._id != rhs._id {return false}
     if lhs._floor != rhs._floor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -204,7 +206,8 @@ nonisolated extension BookingsRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BookingsRecord, rhs: BookingsRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BookingsRecord, rhs: BookingsRecord) -> Bool {
     if lhs._floor != rhs._floor {return false}
     if lhs.applied != rhs.applied {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -210,7 +210,8 @@ nonisolated extension ClockRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ClockRecord, rhs: ClockRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ClockRecord, rhs: ClockRecord) -> Bool {
     if lhs.term != rhs.term {return false}
     if lhs.steps != rhs.steps {return false}
     if lhs.outages != rhs.outages {return false}
@@ -261,7 +262,8 @@ nonisolated extension ClockJumpRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ClockJumpRecord, rhs: ClockJumpRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ClockJumpRecord, rhs: ClockJumpRecord) -> Bool {
     if lhs.size != rhs.size {return false}
     if lhs.seenAt != rhs.seenAt {return false}
     if lhs.seenWall != rhs.seenWall {return false}
@@ -298,7 +300,8 @@ nonisolated extension BackdatedRange: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BackdatedRange, rhs: BackdatedRange) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BackdatedRange, rhs: BackdatedRange) -> Bool {
     if lhs.fromWall != rhs.fromWall {return false}
     if lhs.untilWall != rhs.untilWall {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -333,7 +336,8 @@ nonisolated extension Countdown: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Countdown, rhs: Countdown) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Countdown, rhs: Countdown) -> Bool {
     if lhs.dueElapsed != rhs.dueElapsed {return false}
     if lhs.latestAt != rhs.latestAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -368,7 +372,8 @@ nonisolated extension DaySpending: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DaySpending, rhs: DaySpending) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DaySpending, rhs: DaySpending) -> Bool {
     if lhs.day != rhs.day {return false}
     if lhs.microUsd != rhs.microUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

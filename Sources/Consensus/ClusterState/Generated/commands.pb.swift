@@ -4789,7 +4789,8 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Command, rhs: Command) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Command, rhs: Command) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -4846,7 +4847,8 @@ nonisolated extension ClusterCreated: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ClusterCreated, rhs: ClusterCreated) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ClusterCreated, rhs: ClusterCreated) -> Bool {
     if lhs.clusterID != rhs.clusterID {return false}
     if lhs.generation != rhs.generation {return false}
     if lhs._settings != rhs._settings {return false}
@@ -4915,7 +4917,8 @@ nonisolated extension NodeAvailable: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: NodeAvailable, rhs: NodeAvailable) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: NodeAvailable, rhs: NodeAvailable) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.bootID != rhs.bootID {return false}
     if lhs.incarnation != rhs.incarnation {return false}
@@ -4962,7 +4965,8 @@ nonisolated extension NodeSuspended: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: NodeSuspended, rhs: NodeSuspended) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: NodeSuspended, rhs: NodeSuspended) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.bootID != rhs.bootID {return false}
     if lhs.reasonCode != rhs.reasonCode {return false}
@@ -5018,7 +5022,8 @@ nonisolated extension NodeLeft: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: NodeLeft, rhs: NodeLeft) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: NodeLeft, rhs: NodeLeft) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.bootID != rhs.bootID {return false}
     if lhs.proposerTerm != rhs.proposerTerm {return false}
@@ -5058,7 +5063,8 @@ nonisolated extension SessionEnded: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SessionEnded, rhs: SessionEnded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SessionEnded, rhs: SessionEnded) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.bootID != rhs.bootID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -5089,7 +5095,8 @@ nonisolated extension SetMachineVersion: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SetMachineVersion, rhs: SetMachineVersion) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SetMachineVersion, rhs: SetMachineVersion) -> Bool {
     if lhs.version != rhs.version {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -5123,7 +5130,8 @@ nonisolated extension GenerationRaised: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: GenerationRaised, rhs: GenerationRaised) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: GenerationRaised, rhs: GenerationRaised) -> Bool {
     if lhs.generation != rhs.generation {return false}
     if lhs.laterOutcomes != rhs.laterOutcomes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -5190,7 +5198,8 @@ nonisolated extension LaterOutcome: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: LaterOutcome, rhs: LaterOutcome) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: LaterOutcome, rhs: LaterOutcome) -> Bool {
     if lhs.tenant != rhs.tenant {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs.statusCode != rhs.statusCode {return false}
@@ -5256,7 +5265,8 @@ nonisolated extension LaterCallback: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: LaterCallback, rhs: LaterCallback) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: LaterCallback, rhs: LaterCallback) -> Bool {
     if lhs.eventRevision != rhs.eventRevision {return false}
     if lhs.eventOrdinal != rhs.eventOrdinal {return false}
     if lhs.completedWall != rhs.completedWall {return false}
@@ -5300,7 +5310,8 @@ nonisolated extension SettingsChanged: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SettingsChanged, rhs: SettingsChanged) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SettingsChanged, rhs: SettingsChanged) -> Bool {
     if lhs._settings != rhs._settings {return false}
     if lhs._observed != rhs._observed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -5331,7 +5342,8 @@ nonisolated extension TimersDue: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TimersDue, rhs: TimersDue) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TimersDue, rhs: TimersDue) -> Bool {
     if lhs.timeMicroseconds != rhs.timeMicroseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -5373,7 +5385,8 @@ nonisolated extension IdempotencyKey: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: IdempotencyKey, rhs: IdempotencyKey) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: IdempotencyKey, rhs: IdempotencyKey) -> Bool {
     if lhs.principal != rhs.principal {return false}
     if lhs.route != rhs.route {return false}
     if lhs.key != rhs.key {return false}
@@ -5418,7 +5431,8 @@ nonisolated extension TaskEvidence: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskEvidence, rhs: TaskEvidence) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskEvidence, rhs: TaskEvidence) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.statusCode != rhs.statusCode {return false}
     if lhs.revision != rhs.revision {return false}
@@ -5487,7 +5501,8 @@ nonisolated extension TaskArchive: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskArchive, rhs: TaskArchive) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskArchive, rhs: TaskArchive) -> Bool {
     if lhs._spec != rhs._spec {return false}
     if lhs.attempt != rhs.attempt {return false}
     if lhs.createdRevision != rhs.createdRevision {return false}
@@ -5581,7 +5596,8 @@ nonisolated extension SubmitTask: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SubmitTask, rhs: SubmitTask) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SubmitTask, rhs: SubmitTask) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -5697,7 +5713,8 @@ nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ExecuteTask, rhs: ExecuteTask) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ExecuteTask, rhs: ExecuteTask) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -5758,7 +5775,8 @@ nonisolated extension CancelTask: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CancelTask, rhs: CancelTask) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CancelTask, rhs: CancelTask) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.reason != rhs.reason {return false}
@@ -5799,7 +5817,8 @@ nonisolated extension TaskStarted: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskStarted, rhs: TaskStarted) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskStarted, rhs: TaskStarted) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.steps != rhs.steps {return false}
@@ -5839,7 +5858,8 @@ nonisolated extension StepStarted: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepStarted, rhs: StepStarted) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepStarted, rhs: StepStarted) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.steps != rhs.steps {return false}
@@ -5975,7 +5995,8 @@ nonisolated extension StepCompleted: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepCompleted, rhs: StepCompleted) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepCompleted, rhs: StepCompleted) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -6041,7 +6062,8 @@ nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: JobReported, rhs: JobReported) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: JobReported, rhs: JobReported) -> Bool {
     if lhs.leaseSha256 != rhs.leaseSha256 {return false}
     if lhs._report != rhs._report {return false}
     if lhs.forgotten != rhs.forgotten {return false}
@@ -6074,7 +6096,8 @@ nonisolated extension CommandsBatched: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CommandsBatched, rhs: CommandsBatched) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CommandsBatched, rhs: CommandsBatched) -> Bool {
     if lhs.commands != rhs.commands {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -6300,7 +6323,8 @@ nonisolated extension BatchedCommand: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BatchedCommand, rhs: BatchedCommand) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BatchedCommand, rhs: BatchedCommand) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -6356,7 +6380,8 @@ nonisolated extension ResultChunk: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResultChunk, rhs: ResultChunk) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResultChunk, rhs: ResultChunk) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.sha256 != rhs.sha256 {return false}
@@ -6446,7 +6471,8 @@ nonisolated extension Finish: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Finish, rhs: Finish) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Finish, rhs: Finish) -> Bool {
     if lhs.outcomeCode != rhs.outcomeCode {return false}
     if lhs.resultSource != rhs.resultSource {return false}
     if lhs.summary != rhs.summary {return false}
@@ -6494,7 +6520,8 @@ nonisolated extension TaskFinished: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskFinished, rhs: TaskFinished) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskFinished, rhs: TaskFinished) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs._finish != rhs._finish {return false}
@@ -6530,7 +6557,8 @@ nonisolated extension CancelAcknowledged: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CancelAcknowledged, rhs: CancelAcknowledged) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CancelAcknowledged, rhs: CancelAcknowledged) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -6565,7 +6593,8 @@ nonisolated extension TaskParked: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskParked, rhs: TaskParked) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskParked, rhs: TaskParked) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -6628,7 +6657,8 @@ nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepDecided, rhs: StepDecided) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepDecided, rhs: StepDecided) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.stepID != rhs.stepID {return false}
     if lhs.isApproved != rhs.isApproved {return false}
@@ -6689,7 +6719,8 @@ nonisolated extension EffectIntended: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: EffectIntended, rhs: EffectIntended) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: EffectIntended, rhs: EffectIntended) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.step != rhs.step {return false}
@@ -6741,7 +6772,8 @@ nonisolated extension EffectDone: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: EffectDone, rhs: EffectDone) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: EffectDone, rhs: EffectDone) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.step != rhs.step {return false}
     if lhs.key != rhs.key {return false}
@@ -6779,7 +6811,8 @@ nonisolated extension DeadLetterPurged: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DeadLetterPurged, rhs: DeadLetterPurged) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DeadLetterPurged, rhs: DeadLetterPurged) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -6842,7 +6875,8 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: UsageReported, rhs: UsageReported) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: UsageReported, rhs: UsageReported) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.step != rhs.step {return false}
@@ -6923,7 +6957,8 @@ nonisolated extension PendingCost: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PendingCost, rhs: PendingCost) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PendingCost, rhs: PendingCost) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -6963,7 +6998,8 @@ nonisolated extension PendingCostList: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PendingCostList, rhs: PendingCostList) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PendingCostList, rhs: PendingCostList) -> Bool {
     if lhs.costs != rhs.costs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -6993,7 +7029,8 @@ nonisolated extension PendingSpendingList: SwiftProtobuf.Message, SwiftProtobuf.
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PendingSpendingList, rhs: PendingSpendingList) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PendingSpendingList, rhs: PendingSpendingList) -> Bool {
     if lhs.tenants != rhs.tenants {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -7027,7 +7064,8 @@ nonisolated extension PendingSpendingList.Tenant: SwiftProtobuf.Message, SwiftPr
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PendingSpendingList.Tenant, rhs: PendingSpendingList.Tenant) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PendingSpendingList.Tenant, rhs: PendingSpendingList.Tenant) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.spending != rhs.spending {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -7070,7 +7108,8 @@ nonisolated extension Persisted: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Persisted, rhs: Persisted) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Persisted, rhs: Persisted) -> Bool {
     if lhs.generation != rhs.generation {return false}
     if lhs.throughRevision != rhs.throughRevision {return false}
     if lhs.tasks != rhs.tasks {return false}
@@ -7111,7 +7150,8 @@ nonisolated extension PersistedTask: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PersistedTask, rhs: PersistedTask) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PersistedTask, rhs: PersistedTask) -> Bool {
     if lhs.tenant != rhs.tenant {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs.revision != rhs.revision {return false}
@@ -7147,7 +7187,8 @@ nonisolated extension ProjectionRewound: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ProjectionRewound, rhs: ProjectionRewound) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ProjectionRewound, rhs: ProjectionRewound) -> Bool {
     if lhs.generation != rhs.generation {return false}
     if lhs.throughRevision != rhs.throughRevision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -7190,7 +7231,8 @@ nonisolated extension MemberAdded: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MemberAdded, rhs: MemberAdded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MemberAdded, rhs: MemberAdded) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.roleCode != rhs.roleCode {return false}
     if lhs.peerAddress != rhs.peerAddress {return false}
@@ -7223,7 +7265,8 @@ nonisolated extension MembersFounded: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MembersFounded, rhs: MembersFounded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MembersFounded, rhs: MembersFounded) -> Bool {
     if lhs.members != rhs.members {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -7253,7 +7296,8 @@ nonisolated extension MembersRemoved: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MembersRemoved, rhs: MembersRemoved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MembersRemoved, rhs: MembersRemoved) -> Bool {
     if lhs.nodeIds != rhs.nodeIds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -7291,7 +7335,8 @@ nonisolated extension MemberReplaced: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MemberReplaced, rhs: MemberReplaced) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MemberReplaced, rhs: MemberReplaced) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs._replacement != rhs._replacement {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -7330,7 +7375,8 @@ nonisolated extension MemberReincarnated: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MemberReincarnated, rhs: MemberReincarnated) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MemberReincarnated, rhs: MemberReincarnated) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.oldIncarnation != rhs.oldIncarnation {return false}
     if lhs.newIncarnation != rhs.newIncarnation {return false}
@@ -7366,7 +7412,8 @@ nonisolated extension NodeDrainRequested: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: NodeDrainRequested, rhs: NodeDrainRequested) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: NodeDrainRequested, rhs: NodeDrainRequested) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.isOn != rhs.isOn {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -7409,7 +7456,8 @@ nonisolated extension BreakerPolicy: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BreakerPolicy, rhs: BreakerPolicy) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BreakerPolicy, rhs: BreakerPolicy) -> Bool {
     if lhs.firstWaitMilliseconds != rhs.firstWaitMilliseconds {return false}
     if lhs.longestWaitMilliseconds != rhs.longestWaitMilliseconds {return false}
     if lhs.successesToClose != rhs.successesToClose {return false}
@@ -7466,7 +7514,8 @@ nonisolated extension BreakerOpened: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BreakerOpened, rhs: BreakerOpened) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BreakerOpened, rhs: BreakerOpened) -> Bool {
     if lhs.providerID != rhs.providerID {return false}
     if lhs.observedEpoch != rhs.observedEpoch {return false}
     if lhs.causeCode != rhs.causeCode {return false}
@@ -7513,7 +7562,8 @@ nonisolated extension ProbeEnded: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ProbeEnded, rhs: ProbeEnded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ProbeEnded, rhs: ProbeEnded) -> Bool {
     if lhs.providerID != rhs.providerID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.succeeded != rhs.succeeded {return false}
@@ -7558,7 +7608,8 @@ nonisolated extension ProviderSwitched: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ProviderSwitched, rhs: ProviderSwitched) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ProviderSwitched, rhs: ProviderSwitched) -> Bool {
     if lhs.providerID != rhs.providerID {return false}
     if lhs.changeCode != rhs.changeCode {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
@@ -7599,7 +7650,8 @@ nonisolated extension KeyLimited: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: KeyLimited, rhs: KeyLimited) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: KeyLimited, rhs: KeyLimited) -> Bool {
     if lhs.providerID != rhs.providerID {return false}
     if lhs.key != rhs.key {return false}
     if lhs.milliseconds != rhs.milliseconds {return false}
@@ -7643,7 +7695,8 @@ nonisolated extension KeyDisabled: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: KeyDisabled, rhs: KeyDisabled) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: KeyDisabled, rhs: KeyDisabled) -> Bool {
     if lhs.providerID != rhs.providerID {return false}
     if lhs.key != rhs.key {return false}
     if lhs.problemCode != rhs.problemCode {return false}
@@ -7680,7 +7733,8 @@ nonisolated extension SpendingReported: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SpendingReported, rhs: SpendingReported) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SpendingReported, rhs: SpendingReported) -> Bool {
     if lhs.spending != rhs.spending {return false}
     if lhs.number != rhs.number {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -7727,7 +7781,8 @@ nonisolated extension Spending: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Spending, rhs: Spending) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Spending, rhs: Spending) -> Bool {
     if lhs.principal != rhs.principal {return false}
     if lhs.microUsd != rhs.microUsd {return false}
     if lhs.inputTokens != rhs.inputTokens {return false}
@@ -7781,7 +7836,8 @@ nonisolated extension AgentDefined: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: AgentDefined, rhs: AgentDefined) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: AgentDefined, rhs: AgentDefined) -> Bool {
     if lhs.agentID != rhs.agentID {return false}
     if lhs._spec != rhs._spec {return false}
     if lhs.observedRevision != rhs.observedRevision {return false}
@@ -7823,7 +7879,8 @@ nonisolated extension AgentRemoved: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: AgentRemoved, rhs: AgentRemoved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: AgentRemoved, rhs: AgentRemoved) -> Bool {
     if lhs.agentID != rhs.agentID {return false}
     if lhs.observedRevision != rhs.observedRevision {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
@@ -7917,7 +7974,8 @@ nonisolated extension UserPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: UserPut, rhs: UserPut) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: UserPut, rhs: UserPut) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -7968,7 +8026,8 @@ nonisolated extension UserRemoved: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: UserRemoved, rhs: UserRemoved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: UserRemoved, rhs: UserRemoved) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.observedRevision != rhs.observedRevision {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
@@ -8020,7 +8079,8 @@ nonisolated extension CredentialPut: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CredentialPut, rhs: CredentialPut) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CredentialPut, rhs: CredentialPut) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.observedRevision != rhs.observedRevision {return false}
     if lhs._spec != rhs._spec {return false}
@@ -8066,7 +8126,8 @@ nonisolated extension CredentialsRemoved: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CredentialsRemoved, rhs: CredentialsRemoved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CredentialsRemoved, rhs: CredentialsRemoved) -> Bool {
     if lhs.ids != rhs.ids {return false}
     if lhs.loginsOf != rhs.loginsOf {return false}
     if lhs.successor != rhs.successor {return false}
@@ -8099,7 +8160,8 @@ nonisolated extension Audited: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Audited, rhs: Audited) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Audited, rhs: Audited) -> Bool {
     if lhs.acts != rhs.acts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -8197,7 +8259,8 @@ nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DocumentsChanged, rhs: DocumentsChanged) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DocumentsChanged, rhs: DocumentsChanged) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -8265,7 +8328,8 @@ nonisolated extension MessageSent: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MessageSent, rhs: MessageSent) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MessageSent, rhs: MessageSent) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.topic != rhs.topic {return false}
     if lhs.sentBy != rhs.sentBy {return false}
@@ -8320,7 +8384,8 @@ nonisolated extension QueueDeployed: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: QueueDeployed, rhs: QueueDeployed) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: QueueDeployed, rhs: QueueDeployed) -> Bool {
     if lhs.queue != rhs.queue {return false}
     if lhs.version != rhs.version {return false}
     if lhs.percent != rhs.percent {return false}
@@ -8398,7 +8463,8 @@ nonisolated extension BacktestRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BacktestRequested, rhs: BacktestRequested) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BacktestRequested, rhs: BacktestRequested) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0

@@ -383,7 +383,8 @@ nonisolated extension ConversationArchiveOpened: SwiftProtobuf.Message, SwiftPro
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationArchiveOpened, rhs: ConversationArchiveOpened) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationArchiveOpened, rhs: ConversationArchiveOpened) -> Bool {
     if lhs.observedEpoch != rhs.observedEpoch {return false}
     if lhs.observedThrough != rhs.observedThrough {return false}
     if lhs.generation != rhs.generation {return false}
@@ -429,7 +430,8 @@ nonisolated extension ConversationsStored: SwiftProtobuf.Message, SwiftProtobuf.
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationsStored, rhs: ConversationsStored) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationsStored, rhs: ConversationsStored) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
     if lhs.mark != rhs.mark {return false}
     if lhs.conversations != rhs.conversations {return false}
@@ -482,7 +484,8 @@ nonisolated extension StoredConversation: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StoredConversation, rhs: StoredConversation) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StoredConversation, rhs: StoredConversation) -> Bool {
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs.turnsEnd != rhs.turnsEnd {return false}
     if lhs.itemsEnd != rhs.itemsEnd {return false}
@@ -520,7 +523,8 @@ nonisolated extension StoredConversationEnd: SwiftProtobuf.Message, SwiftProtobu
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StoredConversationEnd, rhs: StoredConversationEnd) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StoredConversationEnd, rhs: StoredConversationEnd) -> Bool {
     if lhs.nameDigest != rhs.nameDigest {return false}
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -563,7 +567,8 @@ nonisolated extension ArchivedConversation: SwiftProtobuf.Message, SwiftProtobuf
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ArchivedConversation, rhs: ArchivedConversation) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ArchivedConversation, rhs: ArchivedConversation) -> Bool {
     if lhs.mark != rhs.mark {return false}
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs._head != rhs._head {return false}
@@ -619,7 +624,8 @@ nonisolated extension ConversationLoaded: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationLoaded, rhs: ConversationLoaded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationLoaded, rhs: ConversationLoaded) -> Bool {
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.readThrough != rhs.readThrough {return false}
@@ -666,7 +672,8 @@ nonisolated extension ConversationRequested: SwiftProtobuf.Message, SwiftProtobu
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationRequested, rhs: ConversationRequested) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationRequested, rhs: ConversationRequested) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs._turn != rhs._turn {return false}
     if lhs.observedRevision != rhs.observedRevision {return false}
@@ -710,7 +717,8 @@ nonisolated extension ConversationLossAccepted: SwiftProtobuf.Message, SwiftProt
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationLossAccepted, rhs: ConversationLossAccepted) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationLossAccepted, rhs: ConversationLossAccepted) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs._gaps != rhs._gaps {return false}
@@ -746,7 +754,8 @@ nonisolated extension TasksErased: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TasksErased, rhs: TasksErased) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TasksErased, rhs: TasksErased) -> Bool {
     if lhs.taskIds != rhs.taskIds {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -801,7 +810,8 @@ nonisolated extension ConversationArchiveRecord: SwiftProtobuf.Message, SwiftPro
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationArchiveRecord, rhs: ConversationArchiveRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationArchiveRecord, rhs: ConversationArchiveRecord) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
     if lhs.through != rhs.through {return false}
     if lhs.usesDatabase != rhs.usesDatabase {return false}
@@ -857,7 +867,8 @@ nonisolated extension ConversationTombstone: SwiftProtobuf.Message, SwiftProtobu
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationTombstone, rhs: ConversationTombstone) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationTombstone, rhs: ConversationTombstone) -> Bool {
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs.mark != rhs.mark {return false}
     if lhs.firstMark != rhs.firstMark {return false}
@@ -904,7 +915,8 @@ nonisolated extension ConversationBucket: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationBucket, rhs: ConversationBucket) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationBucket, rhs: ConversationBucket) -> Bool {
     if lhs.mark != rhs.mark {return false}
     if lhs.firstMark != rhs.firstMark {return false}
     if lhs.lostRevision != rhs.lostRevision {return false}

@@ -242,7 +242,8 @@ nonisolated extension ConversationTokenLimits: SwiftProtobuf.Message, SwiftProto
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationTokenLimits, rhs: ConversationTokenLimits) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationTokenLimits, rhs: ConversationTokenLimits) -> Bool {
     if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
     if lhs.messages != rhs.messages {return false}
     if lhs.messagesPerMinute != rhs.messagesPerMinute {return false}
@@ -301,7 +302,8 @@ nonisolated extension ConversationTokenSpec: SwiftProtobuf.Message, SwiftProtobu
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationTokenSpec, rhs: ConversationTokenSpec) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationTokenSpec, rhs: ConversationTokenSpec) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs.secretDigest != rhs.secretDigest {return false}
     if lhs.createdBy != rhs.createdBy {return false}
@@ -344,7 +346,8 @@ nonisolated extension ConversationTokenCreated: SwiftProtobuf.Message, SwiftProt
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationTokenCreated, rhs: ConversationTokenCreated) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationTokenCreated, rhs: ConversationTokenCreated) -> Bool {
     if lhs._spec != rhs._spec {return false}
     if lhs.seconds != rhs.seconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -379,7 +382,8 @@ nonisolated extension ConversationTokensEnded: SwiftProtobuf.Message, SwiftProto
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationTokensEnded, rhs: ConversationTokensEnded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationTokensEnded, rhs: ConversationTokensEnded) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -477,7 +481,8 @@ nonisolated extension ConversationTokenRecord: SwiftProtobuf.Message, SwiftProto
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationTokenRecord, rhs: ConversationTokenRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationTokenRecord, rhs: ConversationTokenRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0

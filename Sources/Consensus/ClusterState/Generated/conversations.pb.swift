@@ -784,7 +784,8 @@ nonisolated extension ConversationName: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationName, rhs: ConversationName) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationName, rhs: ConversationName) -> Bool {
     if lhs.agent != rhs.agent {return false}
     if lhs.key != rhs.key {return false}
     if lhs.user != rhs.user {return false}
@@ -841,7 +842,8 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TurnRequest, rhs: TurnRequest) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TurnRequest, rhs: TurnRequest) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs._message != rhs._message {return false}
     if lhs.token != rhs.token {return false}
@@ -888,7 +890,8 @@ nonisolated extension ConversationChange: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationChange, rhs: ConversationChange) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationChange, rhs: ConversationChange) -> Bool {
     if lhs._state != rhs._state {return false}
     if lhs.items != rhs.items {return false}
     if lhs.replacesHistory != rhs.replacesHistory {return false}
@@ -928,7 +931,8 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationDeleted, rhs: ConversationDeleted) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationDeleted, rhs: ConversationDeleted) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1165,7 +1169,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationRecord, rhs: ConversationRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationRecord, rhs: ConversationRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -1236,7 +1241,8 @@ nonisolated extension RecentMessage: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: RecentMessage, rhs: RecentMessage) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: RecentMessage, rhs: RecentMessage) -> Bool {
     if lhs.key != rhs.key {return false}
     if lhs.turn != rhs.turn {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1275,7 +1281,8 @@ nonisolated extension TentativeLoad: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TentativeLoad, rhs: TentativeLoad) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TentativeLoad, rhs: TentativeLoad) -> Bool {
     if lhs.revision != rhs.revision {return false}
     if lhs.lastTurn != rhs.lastTurn {return false}
     if lhs.isRestored != rhs.isRestored {return false}
@@ -1315,7 +1322,8 @@ nonisolated extension ConversationLoad: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationLoad, rhs: ConversationLoad) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationLoad, rhs: ConversationLoad) -> Bool {
     if lhs.requestedAt != rhs.requestedAt {return false}
     if lhs.restoredTurns != rhs.restoredTurns {return false}
     if lhs.code != rhs.code {return false}
@@ -1383,7 +1391,8 @@ nonisolated extension ConversationProgress: SwiftProtobuf.Message, SwiftProtobuf
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationProgress, rhs: ConversationProgress) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationProgress, rhs: ConversationProgress) -> Bool {
     if lhs.queuedRevision != rhs.queuedRevision {return false}
     if lhs.firstMark != rhs.firstMark {return false}
     if lhs.headMark != rhs.headMark {return false}
@@ -1429,7 +1438,8 @@ nonisolated extension ConversationTrim: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationTrim, rhs: ConversationTrim) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationTrim, rhs: ConversationTrim) -> Bool {
     if lhs.storedAt != rhs.storedAt {return false}
     if lhs.turnsEnd != rhs.turnsEnd {return false}
     if lhs.itemsEnd != rhs.itemsEnd {return false}
@@ -1465,7 +1475,8 @@ nonisolated extension ConversationGaps: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationGaps, rhs: ConversationGaps) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationGaps, rhs: ConversationGaps) -> Bool {
     if lhs.items != rhs.items {return false}
     if lhs.turnsEnd != rhs.turnsEnd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1500,7 +1511,8 @@ nonisolated extension HistoryGap: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: HistoryGap, rhs: HistoryGap) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: HistoryGap, rhs: HistoryGap) -> Bool {
     if lhs.start != rhs.start {return false}
     if lhs.end != rhs.end {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1539,7 +1551,8 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationErasure, rhs: ConversationErasure) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationErasure, rhs: ConversationErasure) -> Bool {
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.nextTurn != rhs.nextTurn {return false}
     if lhs.resumeAt != rhs.resumeAt {return false}
@@ -1693,7 +1706,8 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TurnRecord, rhs: TurnRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TurnRecord, rhs: TurnRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -1754,7 +1768,8 @@ nonisolated extension TurnCheckpoint: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TurnCheckpoint, rhs: TurnCheckpoint) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TurnCheckpoint, rhs: TurnCheckpoint) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs._value != rhs._value {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1789,7 +1804,8 @@ nonisolated extension HistoryItemRecord: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: HistoryItemRecord, rhs: HistoryItemRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: HistoryItemRecord, rhs: HistoryItemRecord) -> Bool {
     if lhs._value != rhs._value {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

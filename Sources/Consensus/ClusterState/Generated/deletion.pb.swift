@@ -115,7 +115,8 @@ nonisolated extension TaskDeleted: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskDeleted, rhs: TaskDeleted) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskDeleted, rhs: TaskDeleted) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -136,7 +137,8 @@ nonisolated extension RetentionAdvanced: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: RetentionAdvanced, rhs: RetentionAdvanced) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: RetentionAdvanced, rhs: RetentionAdvanced) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -165,7 +167,8 @@ nonisolated extension TasksExpired: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TasksExpired, rhs: TasksExpired) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TasksExpired, rhs: TasksExpired) -> Bool {
     if lhs.taskIds != rhs.taskIds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -211,7 +214,8 @@ nonisolated extension DeletionRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DeletionRecord, rhs: DeletionRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DeletionRecord, rhs: DeletionRecord) -> Bool {
     if lhs.revision != rhs.revision {return false}
     if lhs.deletedBy != rhs.deletedBy {return false}
     if lhs.isPersisted != rhs.isPersisted {return false}

@@ -250,7 +250,8 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskAutomation, rhs: TaskAutomation) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskAutomation, rhs: TaskAutomation) -> Bool {
     if lhs.callbackURL != rhs.callbackURL {return false}
     if lhs.callbackSecret != rhs.callbackSecret {return false}
     if lhs.runAtWall != rhs.runAtWall {return false}
@@ -381,7 +382,8 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DocumentRecord, rhs: DocumentRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DocumentRecord, rhs: DocumentRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -457,7 +459,8 @@ nonisolated extension DocumentChange: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DocumentChange, rhs: DocumentChange) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DocumentChange, rhs: DocumentChange) -> Bool {
     if lhs.collection != rhs.collection {return false}
     if lhs.id != rhs.id {return false}
     if lhs._record != rhs._record {return false}

@@ -210,7 +210,8 @@ nonisolated extension HistoriesFolded: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: HistoriesFolded, rhs: HistoriesFolded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: HistoriesFolded, rhs: HistoriesFolded) -> Bool {
     if lhs.tasks != rhs.tasks {return false}
     if lhs.volumeBytes != rhs.volumeBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -249,7 +250,8 @@ nonisolated extension TaskFold: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskFold, rhs: TaskFold) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskFold, rhs: TaskFold) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.payloads != rhs.payloads {return false}
     if lhs.isPartial != rhs.isPartial {return false}
@@ -281,7 +283,8 @@ nonisolated extension HistoriesUnfolded: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: HistoriesUnfolded, rhs: HistoriesUnfolded) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: HistoriesUnfolded, rhs: HistoriesUnfolded) -> Bool {
     if lhs.pages != rhs.pages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -315,7 +318,8 @@ nonisolated extension UnfoldedPage: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: UnfoldedPage, rhs: UnfoldedPage) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: UnfoldedPage, rhs: UnfoldedPage) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.data != rhs.data {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -362,7 +366,8 @@ nonisolated extension FoldRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: FoldRecord, rhs: FoldRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: FoldRecord, rhs: FoldRecord) -> Bool {
     if lhs.pages != rhs.pages {return false}
     if lhs.packs != rhs.packs {return false}
     if lhs.protocolTwoSteps != rhs.protocolTwoSteps {return false}
@@ -415,7 +420,8 @@ nonisolated extension FoldPage: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: FoldPage, rhs: FoldPage) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: FoldPage, rhs: FoldPage) -> Bool {
     if lhs._part != rhs._part {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
     if lhs.notes != rhs.notes {return false}
@@ -465,7 +471,8 @@ nonisolated extension FoldedTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: FoldedTurn, rhs: FoldedTurn) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: FoldedTurn, rhs: FoldedTurn) -> Bool {
     if lhs._part != rhs._part {return false}
     if lhs.packs != rhs.packs {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}

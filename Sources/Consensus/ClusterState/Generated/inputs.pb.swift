@@ -189,7 +189,8 @@ nonisolated extension SecretRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SecretRecord, rhs: SecretRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SecretRecord, rhs: SecretRecord) -> Bool {
     if lhs.origin != rhs.origin {return false}
     if lhs.username != rhs.username {return false}
     if lhs.keyID != rhs.keyID {return false}
@@ -239,7 +240,8 @@ nonisolated extension SecretChanged: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SecretChanged, rhs: SecretChanged) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SecretChanged, rhs: SecretChanged) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs._record != rhs._record {return false}
     if lhs.observedRevision != rhs.observedRevision {return false}
@@ -275,7 +277,8 @@ nonisolated extension PinnedCommit: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PinnedCommit, rhs: PinnedCommit) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PinnedCommit, rhs: PinnedCommit) -> Bool {
     if lhs.target != rhs.target {return false}
     if lhs.commit != rhs.commit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -318,7 +321,8 @@ nonisolated extension CommitPinned: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CommitPinned, rhs: CommitPinned) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CommitPinned, rhs: CommitPinned) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs._pin != rhs._pin {return false}

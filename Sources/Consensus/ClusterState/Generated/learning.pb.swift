@@ -371,7 +371,8 @@ nonisolated extension TaskConditions: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskConditions, rhs: TaskConditions) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskConditions, rhs: TaskConditions) -> Bool {
     if lhs.inputBytes != rhs.inputBytes {return false}
     if lhs.loadPermille != rhs.loadPermille {return false}
     if lhs.openBreakersPermille != rhs.openBreakersPermille {return false}
@@ -544,7 +545,8 @@ nonisolated extension ExampleRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ExampleRecord, rhs: ExampleRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ExampleRecord, rhs: ExampleRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -628,7 +630,8 @@ nonisolated extension FeedbackRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: FeedbackRecord, rhs: FeedbackRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: FeedbackRecord, rhs: FeedbackRecord) -> Bool {
     if lhs.scorePpm != rhs.scorePpm {return false}
     if lhs.comment != rhs.comment {return false}
     if lhs.givenBy != rhs.givenBy {return false}
@@ -689,7 +692,8 @@ nonisolated extension FeedbackGiven: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: FeedbackGiven, rhs: FeedbackGiven) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: FeedbackGiven, rhs: FeedbackGiven) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs._feedback != rhs._feedback {return false}
     if lhs.taskType != rhs.taskType {return false}
@@ -740,7 +744,8 @@ nonisolated extension ModelCheckpoint: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ModelCheckpoint, rhs: ModelCheckpoint) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ModelCheckpoint, rhs: ModelCheckpoint) -> Bool {
     if lhs.generation != rhs.generation {return false}
     if lhs.through != rhs.through {return false}
     if lhs.models != rhs.models {return false}

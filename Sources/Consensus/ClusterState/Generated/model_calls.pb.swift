@@ -182,7 +182,8 @@ nonisolated extension ModelResponseSaved: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ModelResponseSaved, rhs: ModelResponseSaved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ModelResponseSaved, rhs: ModelResponseSaved) -> Bool {
     if lhs._checkpoint != rhs._checkpoint {return false}
     if lhs.supersedes != rhs.supersedes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -233,7 +234,8 @@ nonisolated extension ModelResponseTaken: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ModelResponseTaken, rhs: ModelResponseTaken) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ModelResponseTaken, rhs: ModelResponseTaken) -> Bool {
     if lhs._holder != rhs._holder {return false}
     if lhs.request != rhs.request {return false}
     if lhs._caller != rhs._caller {return false}
@@ -283,7 +285,8 @@ nonisolated extension StoredModelResponse: SwiftProtobuf.Message, SwiftProtobuf.
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StoredModelResponse, rhs: StoredModelResponse) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StoredModelResponse, rhs: StoredModelResponse) -> Bool {
     if lhs._body != rhs._body {return false}
     if lhs.isStream != rhs.isStream {return false}
     if lhs.provider != rhs.provider {return false}
@@ -332,7 +335,8 @@ nonisolated extension BudgetRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BudgetRecord, rhs: BudgetRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BudgetRecord, rhs: BudgetRecord) -> Bool {
     if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
     if lhs._ownBudgetMicroUsd != rhs._ownBudgetMicroUsd {return false}
     if lhs.spentMicroUsd != rhs.spentMicroUsd {return false}

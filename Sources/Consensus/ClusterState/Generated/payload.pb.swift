@@ -261,7 +261,8 @@ nonisolated extension Payload: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Payload, rhs: Payload) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Payload, rhs: Payload) -> Bool {
     if lhs.codecCode != rhs.codecCode {return false}
     if lhs.length != rhs.length {return false}
     if lhs.sha256 != rhs.sha256 {return false}
@@ -298,7 +299,8 @@ nonisolated extension PayloadReference: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PayloadReference, rhs: PayloadReference) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PayloadReference, rhs: PayloadReference) -> Bool {
     if lhs.storedLength != rhs.storedLength {return false}
     if lhs.parts != rhs.parts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -329,7 +331,8 @@ nonisolated extension PayloadUpload: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PayloadUpload, rhs: PayloadUpload) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PayloadUpload, rhs: PayloadUpload) -> Bool {
     if lhs.storedLength != rhs.storedLength {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -371,7 +374,8 @@ nonisolated extension PayloadPart: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PayloadPart, rhs: PayloadPart) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PayloadPart, rhs: PayloadPart) -> Bool {
     if lhs.sha256 != rhs.sha256 {return false}
     if lhs.length != rhs.length {return false}
     if lhs.sliceOffset != rhs.sliceOffset {return false}

@@ -2508,7 +2508,8 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ClusterRecord, rhs: ClusterRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ClusterRecord, rhs: ClusterRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -2608,7 +2609,8 @@ nonisolated extension NodeRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: NodeRecord, rhs: NodeRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: NodeRecord, rhs: NodeRecord) -> Bool {
     if lhs.bootID != rhs.bootID {return false}
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs.name != rhs.name {return false}
@@ -2658,7 +2660,8 @@ nonisolated extension SessionRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SessionRecord, rhs: SessionRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SessionRecord, rhs: SessionRecord) -> Bool {
     if lhs.floor != rhs.floor {return false}
     if lhs.openedAt != rhs.openedAt {return false}
     if lhs.spendingReport != rhs.spendingReport {return false}
@@ -2718,7 +2721,8 @@ nonisolated extension OutcomeRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: OutcomeRecord, rhs: OutcomeRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: OutcomeRecord, rhs: OutcomeRecord) -> Bool {
     if lhs.code != rhs.code {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs.revision != rhs.revision {return false}
@@ -2771,7 +2775,8 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: IdempotencyRecord, rhs: IdempotencyRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: IdempotencyRecord, rhs: IdempotencyRecord) -> Bool {
     if lhs.bodyDigest != rhs.bodyDigest {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs.revision != rhs.revision {return false}
@@ -3311,7 +3316,8 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskRecord, rhs: TaskRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskRecord, rhs: TaskRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -3448,7 +3454,8 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResumePart, rhs: ResumePart) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResumePart, rhs: ResumePart) -> Bool {
     if lhs._head != rhs._head {return false}
     if lhs.steps != rhs.steps {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
@@ -3514,7 +3521,8 @@ nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResumeHead, rhs: ResumeHead) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResumeHead, rhs: ResumeHead) -> Bool {
     if lhs.runAttempt != rhs.runAttempt {return false}
     if lhs.lastSequence != rhs.lastSequence {return false}
     if lhs.startedWall != rhs.startedWall {return false}
@@ -3563,7 +3571,8 @@ nonisolated extension ResumeStep: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResumeStep, rhs: ResumeStep) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResumeStep, rhs: ResumeStep) -> Bool {
     if lhs.step != rhs.step {return false}
     if lhs.attempt != rhs.attempt {return false}
     if lhs._record != rhs._record {return false}
@@ -3611,7 +3620,8 @@ nonisolated extension ResumeCheckpoint: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResumeCheckpoint, rhs: ResumeCheckpoint) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResumeCheckpoint, rhs: ResumeCheckpoint) -> Bool {
     if lhs.step != rhs.step {return false}
     if lhs.isApproval != rhs.isApproval {return false}
     if lhs.name != rhs.name {return false}
@@ -3680,7 +3690,8 @@ nonisolated extension EffectRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: EffectRecord, rhs: EffectRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: EffectRecord, rhs: EffectRecord) -> Bool {
     if lhs.step != rhs.step {return false}
     if lhs.key != rhs.key {return false}
     if lhs.repeatCode != rhs.repeatCode {return false}
@@ -3841,7 +3852,8 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ApprovalRecord, rhs: ApprovalRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ApprovalRecord, rhs: ApprovalRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -3902,7 +3914,8 @@ nonisolated extension BudgetRequest: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BudgetRequest, rhs: BudgetRequest) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BudgetRequest, rhs: BudgetRequest) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.microUsd != rhs.microUsd {return false}
     if lhs.uncoveredMicroUsd != rhs.uncoveredMicroUsd {return false}
@@ -3970,7 +3983,8 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DeadLetterRecord, rhs: DeadLetterRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DeadLetterRecord, rhs: DeadLetterRecord) -> Bool {
     if lhs._failure != rhs._failure {return false}
     if lhs.title != rhs.title {return false}
     if lhs.taskType != rhs.taskType {return false}
@@ -4044,7 +4058,8 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: AgentRecord, rhs: AgentRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: AgentRecord, rhs: AgentRecord) -> Bool {
     if lhs._spec != rhs._spec {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.version != rhs.version {return false}
@@ -4192,7 +4207,8 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepRecord, rhs: StepRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepRecord, rhs: StepRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -4280,7 +4296,8 @@ nonisolated extension ResultRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResultRecord, rhs: ResultRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResultRecord, rhs: ResultRecord) -> Bool {
     if lhs.source != rhs.source {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -4314,7 +4331,8 @@ nonisolated extension StepReference: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepReference, rhs: StepReference) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepReference, rhs: StepReference) -> Bool {
     if lhs.step != rhs.step {return false}
     if lhs.attempt != rhs.attempt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -4361,7 +4379,8 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TombstoneRecord, rhs: TombstoneRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TombstoneRecord, rhs: TombstoneRecord) -> Bool {
     if lhs.statusCode != rhs.statusCode {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.expiresAt != rhs.expiresAt {return false}
@@ -4403,7 +4422,8 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: EvictionBucketRecord, rhs: EvictionBucketRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: EvictionBucketRecord, rhs: EvictionBucketRecord) -> Bool {
     if lhs.revision != rhs.revision {return false}
     if lhs.archiveRevision != rhs.archiveRevision {return false}
     if lhs.rerunRevision != rhs.rerunRevision {return false}
@@ -4635,7 +4655,8 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: EventRecord, rhs: EventRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: EventRecord, rhs: EventRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -4733,7 +4754,8 @@ nonisolated extension ProviderChange: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ProviderChange, rhs: ProviderChange) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ProviderChange, rhs: ProviderChange) -> Bool {
     if lhs.providerID != rhs.providerID {return false}
     if lhs.stateCode != rhs.stateCode {return false}
     if lhs.previousStateCode != rhs.previousStateCode {return false}
@@ -4771,7 +4793,8 @@ nonisolated extension FlowRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: FlowRecord, rhs: FlowRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: FlowRecord, rhs: FlowRecord) -> Bool {
     if lhs.finish != rhs.finish {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -4805,7 +4828,8 @@ nonisolated extension PriorityRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PriorityRecord, rhs: PriorityRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PriorityRecord, rhs: PriorityRecord) -> Bool {
     if lhs.virtualTime != rhs.virtualTime {return false}
     if lhs.greatestFinish != rhs.greatestFinish {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -4868,7 +4892,8 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: WorkRecord, rhs: WorkRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: WorkRecord, rhs: WorkRecord) -> Bool {
     if lhs.statusCode != rhs.statusCode {return false}
     if lhs.nodeDied != rhs.nodeDied {return false}
     if lhs.sparedNodeID != rhs.sparedNodeID {return false}
@@ -4926,7 +4951,8 @@ nonisolated extension TotalsRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TotalsRecord, rhs: TotalsRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TotalsRecord, rhs: TotalsRecord) -> Bool {
     if lhs.fenced != rhs.fenced {return false}
     if lhs.releases != rhs.releases {return false}
     if lhs.nodeDeaths != rhs.nodeDeaths {return false}
@@ -4969,7 +4995,8 @@ nonisolated extension UploadRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: UploadRecord, rhs: UploadRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: UploadRecord, rhs: UploadRecord) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
     if lhs.received != rhs.received {return false}
     if lhs.parts != rhs.parts {return false}
@@ -5029,7 +5056,8 @@ nonisolated extension MemberRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MemberRecord, rhs: MemberRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MemberRecord, rhs: MemberRecord) -> Bool {
     if lhs.wantedCode != rhs.wantedCode {return false}
     if lhs.roleCode != rhs.roleCode {return false}
     if lhs.incarnation != rhs.incarnation {return false}
@@ -5176,7 +5204,8 @@ nonisolated extension ProviderRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ProviderRecord, rhs: ProviderRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ProviderRecord, rhs: ProviderRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -5235,7 +5264,8 @@ nonisolated extension ProbeLease: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ProbeLease, rhs: ProbeLease) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ProbeLease, rhs: ProbeLease) -> Bool {
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.bootID != rhs.bootID {return false}
     if lhs.epoch != rhs.epoch {return false}
@@ -5275,7 +5305,8 @@ nonisolated extension Disablement: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Disablement, rhs: Disablement) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Disablement, rhs: Disablement) -> Bool {
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs.changedWall != rhs.changedWall {return false}
@@ -5323,7 +5354,8 @@ nonisolated extension ProviderKey: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ProviderKey, rhs: ProviderKey) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ProviderKey, rhs: ProviderKey) -> Bool {
     if lhs.key != rhs.key {return false}
     if lhs.limitedUntilAt != rhs.limitedUntilAt {return false}
     if lhs.problemCode != rhs.problemCode {return false}
@@ -5381,7 +5413,8 @@ nonisolated extension SpendingRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SpendingRecord, rhs: SpendingRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SpendingRecord, rhs: SpendingRecord) -> Bool {
     if lhs.day != rhs.day {return false}
     if lhs.microUsd != rhs.microUsd {return false}
     if lhs.totalMicroUsd != rhs.totalMicroUsd {return false}
@@ -5445,7 +5478,8 @@ nonisolated extension UserRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: UserRecord, rhs: UserRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: UserRecord, rhs: UserRecord) -> Bool {
     if lhs._spec != rhs._spec {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.createdBy != rhs.createdBy {return false}
@@ -5501,7 +5535,8 @@ nonisolated extension CredentialRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CredentialRecord, rhs: CredentialRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CredentialRecord, rhs: CredentialRecord) -> Bool {
     if lhs._spec != rhs._spec {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.createdRevision != rhs.createdRevision {return false}
@@ -5539,7 +5574,8 @@ nonisolated extension AuditRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: AuditRecord, rhs: AuditRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: AuditRecord, rhs: AuditRecord) -> Bool {
     if lhs.line != rhs.line {return false}
     if lhs.hash != rhs.hash {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -5582,7 +5618,8 @@ nonisolated extension AuditChainRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: AuditChainRecord, rhs: AuditChainRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: AuditChainRecord, rhs: AuditChainRecord) -> Bool {
     if lhs.number != rhs.number {return false}
     if lhs.hash != rhs.hash {return false}
     if lhs.persistedNumber != rhs.persistedNumber {return false}

@@ -363,7 +363,8 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Settings, rhs: Settings) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Settings, rhs: Settings) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -426,7 +427,8 @@ nonisolated extension TypeLimit: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TypeLimit, rhs: TypeLimit) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TypeLimit, rhs: TypeLimit) -> Bool {
     if lhs.taskType != rhs.taskType {return false}
     if lhs.tasks != rhs.tasks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

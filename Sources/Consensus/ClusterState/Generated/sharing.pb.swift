@@ -202,7 +202,8 @@ nonisolated extension Grant: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Grant, rhs: Grant) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Grant, rhs: Grant) -> Bool {
     if lhs.user != rhs.user {return false}
     if lhs.apiKey != rhs.apiKey {return false}
     if lhs.startedBy != rhs.startedBy {return false}
@@ -238,7 +239,8 @@ nonisolated extension RevocationRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: RevocationRecord, rhs: RevocationRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: RevocationRecord, rhs: RevocationRecord) -> Bool {
     if lhs.revision != rhs.revision {return false}
     if lhs.successor != rhs.successor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -281,7 +283,8 @@ nonisolated extension HeldTasksDecided: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: HeldTasksDecided, rhs: HeldTasksDecided) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: HeldTasksDecided, rhs: HeldTasksDecided) -> Bool {
     if lhs.taskIds != rhs.taskIds {return false}
     if lhs.user != rhs.user {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
@@ -338,7 +341,8 @@ nonisolated extension QueueRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: QueueRecord, rhs: QueueRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: QueueRecord, rhs: QueueRecord) -> Bool {
     if lhs.perMinute != rhs.perMinute {return false}
     if lhs.nextAt != rhs.nextAt {return false}
     if lhs.resumeAt != rhs.resumeAt {return false}
@@ -381,7 +385,8 @@ nonisolated extension QueueTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: QueueTurn, rhs: QueueTurn) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: QueueTurn, rhs: QueueTurn) -> Bool {
     if lhs.agent != rhs.agent {return false}
     if lhs.user != rhs.user {return false}
     if lhs.version != rhs.version {return false}
@@ -417,7 +422,8 @@ nonisolated extension QueueLimited: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: QueueLimited, rhs: QueueLimited) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: QueueLimited, rhs: QueueLimited) -> Bool {
     if lhs.queue != rhs.queue {return false}
     if lhs.perMinute != rhs.perMinute {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -460,7 +466,8 @@ nonisolated extension QueueDeployment: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: QueueDeployment, rhs: QueueDeployment) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: QueueDeployment, rhs: QueueDeployment) -> Bool {
     if lhs.current != rhs.current {return false}
     if lhs.previous != rhs.previous {return false}
     if lhs.canary != rhs.canary {return false}

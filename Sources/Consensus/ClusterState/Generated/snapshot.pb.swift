@@ -139,7 +139,8 @@ nonisolated extension SnapshotHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: SnapshotHeader, rhs: SnapshotHeader) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: SnapshotHeader, rhs: SnapshotHeader) -> Bool {
     if lhs.formatVersion != rhs.formatVersion {return false}
     if lhs.machineVersion != rhs.machineVersion {return false}
     if lhs.group != rhs.group {return false}

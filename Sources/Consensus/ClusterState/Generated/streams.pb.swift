@@ -242,7 +242,8 @@ nonisolated extension StreamsWritten: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StreamsWritten, rhs: StreamsWritten) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StreamsWritten, rhs: StreamsWritten) -> Bool {
     if lhs.writes != rhs.writes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -308,7 +309,8 @@ nonisolated extension StreamWrite: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StreamWrite, rhs: StreamWrite) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StreamWrite, rhs: StreamWrite) -> Bool {
     if lhs._holder != rhs._holder {return false}
     if lhs.part != rhs.part {return false}
     if lhs.version != rhs.version {return false}
@@ -358,7 +360,8 @@ nonisolated extension StreamRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StreamRecord, rhs: StreamRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StreamRecord, rhs: StreamRecord) -> Bool {
     if lhs._chunk != rhs._chunk {return false}
     if lhs._part != rhs._part {return false}
     if lhs._foldedLines != rhs._foldedLines {return false}
@@ -398,7 +401,8 @@ nonisolated extension StreamChunk: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StreamChunk, rhs: StreamChunk) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StreamChunk, rhs: StreamChunk) -> Bool {
     if lhs.endOffset != rhs.endOffset {return false}
     if lhs.count != rhs.count {return false}
     if lhs.lines != rhs.lines {return false}
@@ -454,7 +458,8 @@ nonisolated extension StreamPart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StreamPart, rhs: StreamPart) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StreamPart, rhs: StreamPart) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.version != rhs.version {return false}
     if lhs.count != rhs.count {return false}
@@ -498,7 +503,8 @@ nonisolated extension StreamSummary: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StreamSummary, rhs: StreamSummary) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StreamSummary, rhs: StreamSummary) -> Bool {
     if lhs.storedBytes != rhs.storedBytes {return false}
     if lhs.chunkBytes != rhs.chunkBytes {return false}
     if lhs.parts != rhs.parts {return false}
@@ -538,7 +544,8 @@ nonisolated extension ResumeStreamRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResumeStreamRow, rhs: ResumeStreamRow) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResumeStreamRow, rhs: ResumeStreamRow) -> Bool {
     if lhs.key != rhs.key {return false}
     if lhs._record != rhs._record {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -753,7 +753,8 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TraceContext, rhs: TraceContext) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TraceContext, rhs: TraceContext) -> Bool {
     if lhs.traceIDHigh != rhs.traceIDHigh {return false}
     if lhs.traceIDLow != rhs.traceIDLow {return false}
     if lhs.spanID != rhs.spanID {return false}
@@ -1022,7 +1023,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskSpec, rhs: TaskSpec) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskSpec, rhs: TaskSpec) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -1118,7 +1120,8 @@ nonisolated extension PlanStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: PlanStep, rhs: PlanStep) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PlanStep, rhs: PlanStep) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.agent != rhs.agent {return false}
     if lhs.needs != rhs.needs {return false}
@@ -1169,7 +1172,8 @@ nonisolated extension StepUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepUsage, rhs: StepUsage) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepUsage, rhs: StepUsage) -> Bool {
     if lhs.provider != rhs.provider {return false}
     if lhs.model != rhs.model {return false}
     if lhs.inputTokens != rhs.inputTokens {return false}
@@ -1211,7 +1215,8 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Failure, rhs: Failure) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Failure, rhs: Failure) -> Bool {
     if lhs.reasonCode != rhs.reasonCode {return false}
     if lhs.message != rhs.message {return false}
     if lhs.subject != rhs.subject {return false}
@@ -1367,7 +1372,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: AgentSpec, rhs: AgentSpec) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: AgentSpec, rhs: AgentSpec) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0

@@ -147,7 +147,8 @@ nonisolated extension StepVariant: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepVariant, rhs: StepVariant) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepVariant, rhs: StepVariant) -> Bool {
     if lhs.version != rhs.version {return false}
     if lhs.model != rhs.model {return false}
     if lhs.promptDigest != rhs.promptDigest {return false}
@@ -196,7 +197,8 @@ nonisolated extension AgentChange: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: AgentChange, rhs: AgentChange) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: AgentChange, rhs: AgentChange) -> Bool {
     if lhs.code != rhs.code {return false}
     if lhs.value != rhs.value {return false}
     if lhs.previous != rhs.previous {return false}

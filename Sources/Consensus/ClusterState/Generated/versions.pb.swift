@@ -347,7 +347,8 @@ nonisolated extension StepBinding: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepBinding, rhs: StepBinding) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepBinding, rhs: StepBinding) -> Bool {
     if lhs.step != rhs.step {return false}
     if lhs.agent != rhs.agent {return false}
     if lhs.queue != rhs.queue {return false}
@@ -387,7 +388,8 @@ nonisolated extension Instructions: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Instructions, rhs: Instructions) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Instructions, rhs: Instructions) -> Bool {
     if lhs.prompt != rhs.prompt {return false}
     if lhs.model != rhs.model {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -426,7 +428,8 @@ nonisolated extension ResumeBinding: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ResumeBinding, rhs: ResumeBinding) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ResumeBinding, rhs: ResumeBinding) -> Bool {
     if lhs._binding != rhs._binding {return false}
     if lhs._instructions != rhs._instructions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -481,7 +484,8 @@ nonisolated extension TaskMoved: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TaskMoved, rhs: TaskMoved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TaskMoved, rhs: TaskMoved) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.steps != rhs.steps {return false}
     if lhs.version != rhs.version {return false}
@@ -549,7 +553,8 @@ nonisolated extension ReplayRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ReplayRecord, rhs: ReplayRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ReplayRecord, rhs: ReplayRecord) -> Bool {
     if lhs.tenant != rhs.tenant {return false}
     if lhs.taskID != rhs.taskID {return false}
     if lhs._job != rhs._job {return false}
@@ -590,7 +595,8 @@ nonisolated extension TakenResponse: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: TakenResponse, rhs: TakenResponse) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: TakenResponse, rhs: TakenResponse) -> Bool {
     if lhs.sequence != rhs.sequence {return false}
     if lhs.callID != rhs.callID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -629,7 +635,8 @@ nonisolated extension ReplayRequested: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ReplayRequested, rhs: ReplayRequested) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ReplayRequested, rhs: ReplayRequested) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.step != rhs.step {return false}
     if lhs.version != rhs.version {return false}
@@ -711,7 +718,8 @@ nonisolated extension ReplayReported: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ReplayReported, rhs: ReplayReported) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ReplayReported, rhs: ReplayReported) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0

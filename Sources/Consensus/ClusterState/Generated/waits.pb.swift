@@ -429,7 +429,8 @@ nonisolated extension WaitRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: WaitRecord, rhs: WaitRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: WaitRecord, rhs: WaitRecord) -> Bool {
     if lhs.topics != rhs.topics {return false}
     if lhs.children != rhs.children {return false}
     if lhs.isForAnyChild != rhs.isForAnyChild {return false}
@@ -474,7 +475,8 @@ nonisolated extension ApprovalDecision: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ApprovalDecision, rhs: ApprovalDecision) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ApprovalDecision, rhs: ApprovalDecision) -> Bool {
     if lhs.code != rhs.code {return false}
     if lhs.decidedBy != rhs.decidedBy {return false}
     if lhs.reason != rhs.reason {return false}
@@ -518,7 +520,8 @@ nonisolated extension ApprovalCondition: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ApprovalCondition, rhs: ApprovalCondition) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ApprovalCondition, rhs: ApprovalCondition) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs._decision != rhs._decision {return false}
     if lhs.decidedWall != rhs.decidedWall {return false}
@@ -578,7 +581,8 @@ nonisolated extension Suspension: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Suspension, rhs: Suspension) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Suspension, rhs: Suspension) -> Bool {
     if lhs.step != rhs.step {return false}
     if lhs.names != rhs.names {return false}
     if lhs.topics != rhs.topics {return false}
@@ -634,7 +638,8 @@ nonisolated extension MessageRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MessageRecord, rhs: MessageRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MessageRecord, rhs: MessageRecord) -> Bool {
     if lhs.topic != rhs.topic {return false}
     if lhs.sentBy != rhs.sentBy {return false}
     if lhs.sentWall != rhs.sentWall {return false}
@@ -672,7 +677,8 @@ nonisolated extension MessageOrigin: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: MessageOrigin, rhs: MessageOrigin) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: MessageOrigin, rhs: MessageOrigin) -> Bool {
     if lhs.eventID != rhs.eventID {return false}
     if lhs.firing != rhs.firing {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -707,7 +713,8 @@ nonisolated extension ChildRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ChildRecord, rhs: ChildRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ChildRecord, rhs: ChildRecord) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.isDetached != rhs.isDetached {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -754,7 +761,8 @@ nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Lineage, rhs: Lineage) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Lineage, rhs: Lineage) -> Bool {
     if lhs.ancestors != rhs.ancestors {return false}
     if lhs.attached != rhs.attached {return false}
     if lhs.callDigest != rhs.callDigest {return false}
@@ -803,7 +811,8 @@ nonisolated extension ConversationAddress: SwiftProtobuf.Message, SwiftProtobuf.
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ConversationAddress, rhs: ConversationAddress) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationAddress, rhs: ConversationAddress) -> Bool {
     if lhs.agent != rhs.agent {return false}
     if lhs.key != rhs.key {return false}
     if lhs.user != rhs.user {return false}

@@ -1490,7 +1490,8 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: JobRecord, rhs: JobRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: JobRecord, rhs: JobRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -1599,7 +1600,8 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Lease, rhs: Lease) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Lease, rhs: Lease) -> Bool {
     if lhs.sha256 != rhs.sha256 {return false}
     if lhs.worker != rhs.worker {return false}
     if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
@@ -1657,7 +1659,8 @@ nonisolated extension BudgetReservation: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BudgetReservation, rhs: BudgetReservation) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BudgetReservation, rhs: BudgetReservation) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.microUsd != rhs.microUsd {return false}
     if lhs.expiresAt != rhs.expiresAt {return false}
@@ -1711,7 +1714,8 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: BudgetReserved, rhs: BudgetReserved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: BudgetReserved, rhs: BudgetReserved) -> Bool {
     if lhs._holder != rhs._holder {return false}
     if lhs.id != rhs.id {return false}
     if lhs.microUsd != rhs.microUsd {return false}
@@ -1793,7 +1797,8 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: JobsClaimed, rhs: JobsClaimed) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: JobsClaimed, rhs: JobsClaimed) -> Bool {
     if lhs.queues != rhs.queues {return false}
     if lhs.worker != rhs.worker {return false}
     if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
@@ -1842,7 +1847,8 @@ nonisolated extension ClaimOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ClaimOffer, rhs: ClaimOffer) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ClaimOffer, rhs: ClaimOffer) -> Bool {
     if lhs.number != rhs.number {return false}
     if lhs.nodeID != rhs.nodeID {return false}
     if lhs.bootID != rhs.bootID {return false}
@@ -1918,7 +1924,8 @@ nonisolated extension ClaimNotice: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ClaimNotice, rhs: ClaimNotice) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ClaimNotice, rhs: ClaimNotice) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -1962,7 +1969,8 @@ nonisolated extension LeasesExpired: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: LeasesExpired, rhs: LeasesExpired) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: LeasesExpired, rhs: LeasesExpired) -> Bool {
     if lhs.proposerTerm != rhs.proposerTerm {return false}
     if lhs.leaseSha256 != rhs.leaseSha256 {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -2005,7 +2013,8 @@ nonisolated extension StepHolder: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepHolder, rhs: StepHolder) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepHolder, rhs: StepHolder) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.step != rhs.step {return false}
     if lhs.epoch != rhs.epoch {return false}
@@ -2100,7 +2109,8 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CheckpointSaved, rhs: CheckpointSaved) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CheckpointSaved, rhs: CheckpointSaved) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -2217,7 +2227,8 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CheckpointDetails, rhs: CheckpointDetails) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CheckpointDetails, rhs: CheckpointDetails) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -2274,7 +2285,8 @@ nonisolated extension ValueFile: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ValueFile, rhs: ValueFile) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ValueFile, rhs: ValueFile) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.length != rhs.length {return false}
     if lhs.sha256 != rhs.sha256 {return false}
@@ -2323,7 +2335,8 @@ nonisolated extension ModelCaller: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ModelCaller, rhs: ModelCaller) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ModelCaller, rhs: ModelCaller) -> Bool {
     if lhs.leaseSha256 != rhs.leaseSha256 {return false}
     if lhs.callID != rhs.callID {return false}
     if lhs.checkpoint != rhs.checkpoint {return false}
@@ -2385,7 +2398,8 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ApprovalRequested, rhs: ApprovalRequested) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ApprovalRequested, rhs: ApprovalRequested) -> Bool {
     if lhs._holder != rhs._holder {return false}
     if lhs.name != rhs.name {return false}
     if lhs.subject != rhs.subject {return false}
@@ -2513,7 +2527,8 @@ nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: WaitRequested, rhs: WaitRequested) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: WaitRequested, rhs: WaitRequested) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -2569,7 +2584,8 @@ nonisolated extension StepSuspended: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: StepSuspended, rhs: StepSuspended) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StepSuspended, rhs: StepSuspended) -> Bool {
     if lhs._holder != rhs._holder {return false}
     if lhs.names != rhs.names {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -2668,7 +2684,8 @@ nonisolated extension ChildSpawned: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: ChildSpawned, rhs: ChildSpawned) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ChildSpawned, rhs: ChildSpawned) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -2840,7 +2857,8 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CheckpointRecord, rhs: CheckpointRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CheckpointRecord, rhs: CheckpointRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -2934,7 +2952,8 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: HistoryNote, rhs: HistoryNote) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: HistoryNote, rhs: HistoryNote) -> Bool {
     if lhs.code != rhs.code {return false}
     if lhs.step != rhs.step {return false}
     if lhs.name != rhs.name {return false}
@@ -2990,7 +3009,8 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Resumption, rhs: Resumption) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Resumption, rhs: Resumption) -> Bool {
     if lhs.from != rhs.from {return false}
     if lhs.step != rhs.step {return false}
     if lhs.version != rhs.version {return false}
@@ -3036,7 +3056,8 @@ nonisolated extension RestoreRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: RestoreRecord, rhs: RestoreRecord) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: RestoreRecord, rhs: RestoreRecord) -> Bool {
     if lhs._resumption != rhs._resumption {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
     if lhs.nextPart != rhs.nextPart {return false}
@@ -3088,7 +3109,8 @@ nonisolated extension CheckpointsRestored: SwiftProtobuf.Message, SwiftProtobuf.
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CheckpointsRestored, rhs: CheckpointsRestored) -> Bool {
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: CheckpointsRestored, rhs: CheckpointsRestored) -> Bool {
     if lhs.taskID != rhs.taskID {return false}
     if lhs.attempt != rhs.attempt {return false}
     if lhs.part != rhs.part {return false}
