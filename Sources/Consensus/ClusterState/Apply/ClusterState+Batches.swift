@@ -3,7 +3,6 @@ import SwiftProtobuf
 
 /// Applies the commands of a worker's flush in one entry (`design/flushes.md`).
 extension ClusterState {
-    public static let batchesSince: UInt32 = 13
     /// A claim may follow them.
     public static let commandsPerBatch: Int = 128
     private static let commandNumberBits: UInt64 = 8

@@ -127,6 +127,14 @@ extension ClusterState {
     public static let boundKeysSince: UInt32 = 13
     /// Records of completed tasks, and backtests.
     public static let backtestsSince: UInt32 = 13
+    /// One entry can carry the commands of a worker's flush, and hand a step to a waiting claim.
+    public static let batchesSince: UInt32 = 13
+    /// The rows of an idle task can be folded into pages.
+    public static let foldingSince: UInt32 = 13
+    /// Shared tables have a reserve above their limit.
+    public static let reservesSince: UInt32 = 13
+    /// Tasks have tags.
+    public static let tagsSince: UInt32 = 13
 
     // MARK: Version 14
 

@@ -42,14 +42,3 @@ extension BatchedCommand {
         if case .jobsClaimed = body { true } else { false }
     }
 }
-
-extension Command {
-    /// Whether a command of an older version carries a field of `ClusterState.batchesSince`.
-    var hasHandOffFields: Bool {
-        switch body {
-        case .jobsClaimed(let command) where command.hasOffer: true
-        case .waitRequested(let command) where command.receives: true
-        default: hasHandOff
-        }
-    }
-}

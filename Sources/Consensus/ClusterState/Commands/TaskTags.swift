@@ -1,7 +1,5 @@
 /// The labels that a task's creator gives it.
 public enum TaskTags {
-    /// The state machine version that stores them.
-    public static let since: UInt32 = 13
     public static let maximumCount = 16
     public static let maximumBytes = 64
     public static let pattern = "[A-Za-z0-9._:=/@+-]{1,\(maximumBytes)}"
@@ -14,16 +12,4 @@ public enum TaskTags {
     }
 
     public static func areValid(_ tags: [String]) -> Bool { tags.count <= maximumCount && tags.allSatisfy(isValid) }
-}
-
-extension Command.OneOf_Body {
-    var hasTaskTags: Bool {
-        switch self {
-        case .submitTask(let command): !command.spec.tags.isEmpty
-        case .childSpawned(let command): !command.spec.tags.isEmpty
-        case .documentsChanged(let command): command.tasks.contains { !$0.spec.tags.isEmpty }
-        case .executeTask(let command): !command.archive.spec.tags.isEmpty
-        default: false
-        }
-    }
 }

@@ -3,8 +3,6 @@ import SwiftProtobuf
 
 /// Moves the rows of an idle task into pages, and back before the task runs again (`design/folding.md`).
 extension ClusterState {
-    public static let foldingSince: UInt32 = 13
-
     public var foldsHistories: Bool { machineVersion >= Self.foldingSince }
 
     private enum FoldedRow {

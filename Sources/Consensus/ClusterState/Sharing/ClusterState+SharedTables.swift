@@ -1,7 +1,4 @@
 extension ClusterState {
-    /// Shared tables have a reserve above their limit.
-    public static let reservesSince: UInt32 = 13
-
     public var agentTable: SharedTable {
         let agents = tables.agents
         return SharedTable(name: "agents", limit: SharedLimit(limits.agents), total: agents.count) { user in

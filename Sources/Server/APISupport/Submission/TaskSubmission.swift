@@ -126,7 +126,7 @@ package final class TaskSubmission: RequestHandler {
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "concurrency_key") }
         if spec.asksForBudget { try cluster.state.require(version: ClusterState.budgetChangesSince, for: "on_budget") }
-        if !spec.tags.isEmpty { try cluster.state.require(version: TaskTags.since, for: "tags") }
+        if !spec.tags.isEmpty { try cluster.state.require(version: ClusterState.tagsSince, for: "tags") }
         if spec.cancelsAtDeadline {
             try cluster.state.require(version: ClusterState.agentControlSince, for: "on_deadline")
         }
