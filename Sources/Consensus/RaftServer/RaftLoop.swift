@@ -116,7 +116,8 @@ final class RaftLoop {
 
     private let haltAtStart: StateMachineHalt?
     let origin: MonotonicTime
-    private var nextHousekeeping: MonotonicTime
+    private(set) var lastHousekeeping = MonotonicTime(microseconds: 0)
+    var lastActivity = MonotonicTime.now
     /// While it has, it delegates nothing: it would wait for a thread of lower priority.
     private var hasRealTimePriority = false
     var published = LastPublished()
@@ -167,7 +168,6 @@ final class RaftLoop {
         watchdog = ApplyWatchdog(limits)
         haltAtStart = start.halt
         origin = MonotonicTime.now
-        nextHousekeeping = origin
         raft = Raft(id: start.id, settings: start.settings, restored: start.restored, now: .zero)
         storedSnapshot = start.storedSnapshot
         greatestClusterTime = start.restored.entries.reduce(start.clusterTimeMicroseconds) { time, entry in
@@ -185,9 +185,9 @@ final class RaftLoop {
         while let events = nextEvents() {
             takeTurn(events)
             let now = MonotonicTime.now
-            let isHousekeepingDue = now >= nextHousekeeping
+            let isHousekeepingDue = now >= lastHousekeeping.nextMultiple(ofMilliseconds: housekeepingMilliseconds)
             if isHousekeepingDue {
-                nextHousekeeping = now.nextMultiple(ofMilliseconds: limits.housekeepingMilliseconds)
+                lastHousekeeping = now
                 housekeeping(now)
             }
             ports.flush()
@@ -210,12 +210,6 @@ final class RaftLoop {
         return nextMoment
     }
 
-    /// A node that takes no part any more has no timers but its housekeeping.
-    private var nextMoment: MonotonicTime {
-        guard halted == nil else { return nextHousekeeping }
-        return min(nextHousekeeping, moment(of: raft.nextDeadline), gatheringEnd ?? nextHousekeeping)
-    }
-
     // MARK: Time
 
     var tick: Tick { Tick((MonotonicTime.now.microseconds - origin.microseconds) / 1000) }
@@ -228,6 +222,7 @@ final class RaftLoop {
     // MARK: Events
 
     func takeTurn(_ events: [LoopEvent]) {
+        if events.contains(where: \.isActivity) { lastActivity = MonotonicTime.now }
         handle(events)
         if halted == nil { step(.tick) }
     }

@@ -1,6 +1,7 @@
 public import Logging
 import NIOCore
 public import Raft
+import Synchronization
 public import WriteAheadLog
 
 /// One member's replication: Raft on a thread of its own, the log on another, the state machine on a third, and links to the
@@ -138,9 +139,12 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
                 status: published, agreedClock: clock
             ).run()
         }
+        let heartbeat = configuration.raft.heartbeatMilliseconds
         timekeeper = configuration.realtimePriority.map { priority in
             Timekeeper(
-                priority: priority, intervalMilliseconds: configuration.raft.heartbeatMilliseconds, logger: logger,
+                priority: priority,
+                intervalMilliseconds: max(heartbeat, published.housekeepingMilliseconds.load(ordering: .relaxed)),
+                logger: logger,
                 [{ mailbox.post(.ping(answer: $0)) }, { transport.ping($0) }])
         }
     }

@@ -55,6 +55,10 @@ public struct ServerLimits: Sendable {
     public var stallMilliseconds: UInt64 = 5000
     /// The pace of time-outs that need no precision.
     public var housekeepingMilliseconds: UInt64 = 50
+    /// Replace it after `idleAfterMilliseconds` without a request: in a cluster, and on its only member.
+    public var idleHousekeepingMilliseconds: UInt64 = 100
+    public var soleHousekeepingMilliseconds: UInt64 = 400
+    public var idleAfterMilliseconds: UInt64 = 1000
     /// Bytes of frames from one peer that wait for the server's thread. Beyond them nothing more is read from that peer until
     /// half of them are taken.
     public var inboundBytes = 16 << 20

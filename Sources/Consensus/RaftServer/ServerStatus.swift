@@ -60,6 +60,8 @@ final class PublishedStatus: Sendable {
     }
 
     private let figures: Mutex<Figures?> = Mutex(nil)
+    /// The loop's current interval of housekeeping.
+    let housekeepingMilliseconds = Atomic<UInt64>(0)
 
     func update(_ new: Figures) {
         precondition(new.status.peers.count == new.peerContacts.count, "every peer has its moment")

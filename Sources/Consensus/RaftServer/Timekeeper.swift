@@ -18,8 +18,11 @@ final class Timekeeper: Sendable {
     private let thread: ServerThread
 
     /// Watches from now on, or not at all where the system does not permit real-time priorities.
-    /// - Parameter intervalMilliseconds: what has not answered for so long is late.
-    init(priority: Int32, intervalMilliseconds: UInt64, logger: Logger, _ threads: [Ask]) {
+    /// - Parameter intervalMilliseconds: what has not answered for so long is late. It is read before every check.
+    init(
+        priority: Int32, intervalMilliseconds: @autoclosure @escaping @Sendable () -> UInt64, logger: Logger,
+        _ threads: [Ask]
+    ) {
         let end = end
         thread = ServerThread(name: "amas-timekeep") {
             let refusal = amas_thread_set_realtime(amas_thread_id(), priority)
@@ -29,7 +32,7 @@ final class Timekeeper: Sendable {
                 return
             }
             var watched = threads.map { Watched(ask: $0, priority: priority) }
-            while end.take(until: Timekeeper.nextCheck(intervalMilliseconds)) != nil {
+            while end.take(until: Timekeeper.nextCheck(intervalMilliseconds())) != nil {
                 for place in watched.indices { watched[place].look(at: MonotonicTime.now) }
             }
         }

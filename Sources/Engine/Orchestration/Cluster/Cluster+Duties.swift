@@ -193,7 +193,7 @@ extension Cluster {
     }
 
     private func fireTimers(_ status: ServerStatus, _ state: ClusterState) {
-        let moment = status.clusterTimeMicroseconds
+        let moment = status.clusterTimeNow
         let wall = server.clock.wallMicroseconds
         guard state.needsTimersDue(atWall: wall, clusterTime: ClusterTime(microseconds: moment)) else { return }
         // A timer of a rolled-back log would fail or wake a task that has finished since.

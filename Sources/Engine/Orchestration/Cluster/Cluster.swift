@@ -35,7 +35,7 @@ public final class Cluster: Sendable {
     let logger: Logger
     private let observers: Observers
     private let bus: EphemeralBus
-    private let ticker = Ticker()
+    private let ticker: Ticker
     private let condition = Mutex(Condition())
 
     private struct Condition {
@@ -107,6 +107,8 @@ public final class Cluster: Sendable {
         let machine = ClusterMachine(observers: observers, initial: initial)
         let (bus, watch, waiters) = (EphemeralBus(), StandingWatch(), TaskWaiters())
         (self.observers, self.machine, self.bus, self.watch, self.waiters) = (observers, machine, bus, watch, waiters)
+        let ticker = Ticker()
+        self.ticker = ticker
         let (refusals, returning) = (Refusals(), ReturningMembers())
         addresses = AddressBook(configured: configuration.server.peers, logged: { machine.loggedAddress(of: $0) })
         (self.refusals, self.returning, self.hooks) = (refusals, returning, hooks)
@@ -129,10 +131,12 @@ public final class Cluster: Sendable {
                 standingChanged: {
                     watch.changed($0)
                     hooks.standingChanged($0)
+                    ticker.wake()
                 },
                 linkChanged: {
                     watch.linkChanged($0, $1)
                     refusals.linkChanged($0, $1)
+                    ticker.wake()
                 },
                 ephemeral: { bus.received($1, from: $0) },
                 logSynced: hooks.logSynced, applied: hooks.applied, answered: hooks.answered,
@@ -147,6 +151,7 @@ public final class Cluster: Sendable {
         _ = observers.add { waiters.notify($0) }
         _ = observers.add { [sessionGate] in sessionGate.observe($0.state, session) }
         _ = observers.add { Self.reportRefusals(in: $0, logger) }
+        _ = observers.add { _ in ticker.wake() }
     }
 
     /// Nobody waits for the outcome of a command outside a session: a refusal would otherwise go unseen.
@@ -178,15 +183,7 @@ public final class Cluster: Sendable {
         bus.subscribe(.transferLeadership) { [weak self] node, bytes in self?.receiveTransferRequest(bytes, from: node)
         }
         let address = try await server.start()
-        let limits = configuration.limits
-        let ticksPerHashReport = max(1, limits.hashReportMilliseconds / limits.dutyMilliseconds)
-        let ticksPerFullPass = max(1, limits.idleDutyMilliseconds / limits.dutyMilliseconds)
-        let ticksPerCostSave = max(1, PendingCosts.saveIntervalMilliseconds / limits.dutyMilliseconds)
-        let isTicking = ticker.start("amas-member", intervalMilliseconds: limits.dutyMilliseconds) { [self] tick in
-            performDuties(onlyIfChanged: !tick.isMultiple(of: ticksPerFullPass))
-            if tick.isMultiple(of: ticksPerHashReport) { reportHash() }
-            if tick.isMultiple(of: ticksPerCostSave) { pendingCosts.saveOverdue() }
-        }
+        let isTicking = ticker.start("amas-member") { [self] in tick($0) }
         precondition(isTicking, "cannot create the thread amas-member")
         bookRecoveredCosts()
         return address

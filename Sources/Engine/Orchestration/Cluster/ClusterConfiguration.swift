@@ -40,6 +40,9 @@ public struct ClusterLimits: Sendable {
     public var dutyMilliseconds: UInt64 = 25
     /// The interval of all duties but timers and failure detection while nothing changes.
     public var idleDutyMilliseconds: UInt64 = 100
+    /// Replaces both once nothing has changed for `idleAfterMilliseconds`, unless a timer is near or a member is silent.
+    public var idleTickMilliseconds: UInt64 = 200
+    public var idleAfterMilliseconds: UInt64 = 1000
     /// A command outside a session is proposed again if its effect has not shown after this.
     public var repeatMilliseconds: UInt64 = 300
     /// The longest wait before a node says again that it shall get no tasks.

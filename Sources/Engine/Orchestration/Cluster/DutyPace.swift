@@ -15,6 +15,7 @@ final class DutyPace: Sendable {
 
     private struct State {
         var inputs: Inputs?
+        var changedAt = ContinuousClock.now
         var last: [Duty: (at: ContinuousClock.Instant, interval: Duration)] = [:]
         var fired: (index: LogIndex, at: ContinuousClock.Instant)?
     }
@@ -24,10 +25,14 @@ final class DutyPace: Sendable {
     /// Returns whether the inputs differ from the previous ones.
     func update(_ inputs: Inputs) -> Bool {
         state.withLock { state in
-            defer { state.inputs = inputs }
-            return state.inputs != inputs
+            guard state.inputs != inputs else { return false }
+            state.inputs = inputs
+            state.changedAt = .now
+            return true
         }
     }
+
+    func isUnchanged(for duration: Duration) -> Bool { state.withLock { $0.changedAt + duration <= .now } }
 
     /// Whether an interval has passed since the last time; where the effect cannot show for long, each is twice the one before.
     /// - Parameter longest: nil for an interval that stays what it is.

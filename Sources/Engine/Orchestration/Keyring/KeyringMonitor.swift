@@ -6,12 +6,13 @@ import Secrets
 import Storage
 import Synchronization
 public import Telemetry
+import Threads
 
 /// On every node, finds out which running members lack a key, reports that, and passes it to the cluster, which moves
 /// leadership and tasks away from such a member.
 public final class KeyringMonitor: Sendable {
     private static let reportInterval = Duration.seconds(1)
-    private static let scanCheckInterval = Duration.milliseconds(250)
+    private static let scanCheckInterval = Duration.milliseconds(500)
     /// While all members have the same complete keyring, no key in use can be missing unless PostgreSQL is restored.
     private static let settledScanInterval = Duration.seconds(300)
     private static let unsettledScanInterval = Duration.seconds(5)
@@ -62,7 +63,7 @@ public final class KeyringMonitor: Sendable {
             running[cluster.identity.node] = own
             cluster.keyrings.withLock { [running] in $0.update(members: running) }
             logChangedProblem()
-        } while (try? await Task.sleep(for: Self.reportInterval)) != nil
+        } while (try? await Task.sleep(untilNextMultipleOf: Self.reportInterval)) != nil
     }
 
     /// Reports and scans both call this, because the cluster acts on either at once, and the log must name the reason.
@@ -95,7 +96,7 @@ public final class KeyringMonitor: Sendable {
             let delay = isComplete ? (end - start) * Self.scanDelayFactor : .zero
             earliest = end + max(Self.unsettledScanInterval, delay)
             latest = isComplete ? max(earliest, end + Self.settledScanInterval) : earliest
-        } while (try? await Task.sleep(for: Self.scanCheckInterval)) != nil
+        } while (try? await Task.sleep(untilNextMultipleOf: Self.scanCheckInterval)) != nil
     }
 
     /// Finds the keys in use. Unlike `KeyringInventory`, it opens nothing and needs no quorum.

@@ -8,6 +8,7 @@ import RaftServer
 import SwiftProtobuf
 import Synchronization
 import TextEncoding
+import Threads
 
 /// Makes the provider routers of all nodes act as one.
 ///
@@ -19,6 +20,7 @@ public final class ProviderAgreement: Sendable {
     private let logger: Logger
     private let budgets: BudgetAgreement
     private let outcomes: AsyncStream<Void>
+    private let noteChange: AsyncStream<Void>.Continuation
     private let state = Mutex(State())
 
     private struct State {
@@ -49,6 +51,8 @@ public final class ProviderAgreement: Sendable {
         let (outcomes, signal) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         self.outcomes = outcomes
         let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+        let (changes, noteChange) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+        self.noteChange = noteChange
         let identity = cluster.identity
         router = ProviderRouter(
             providers, settings: settings, run: NodeRun(node: identity.node.rawValue, boot: identity.boot.rawValue),
@@ -56,6 +60,7 @@ public final class ProviderAgreement: Sendable {
             hooks: .init(
                 outgoing: outgoing, acceptsOpaqueContent: acceptsOpaqueContent,
                 spendingLog: { ReplicatedSpending(of: cluster) }, budgetIsAwaited: { wake.yield() },
+                spendingChanged: { noteChange.yield() },
                 notice: { notice in
                     switch notice {
                     case .outcome: signal.yield()
@@ -65,7 +70,8 @@ public final class ProviderAgreement: Sendable {
                     case .keyAccepted(let provider, let key): cluster.enable(provider, key: key)
                     }
                 }, observe: observe), logger: logger)
-        budgets = BudgetAgreement(router: router, cluster: cluster, logger: logger, wakeUps: wakeUps, wake: wake)
+        budgets = BudgetAgreement(
+            router: router, cluster: cluster, logger: logger, wakeUps: wakeUps, wake: wake, changes: changes)
         budgets.recoverSpending()
     }
 
@@ -86,7 +92,9 @@ public final class ProviderAgreement: Sendable {
                     !applied.changedProviders.isEmpty || applied.events.contains { $0.kind == .memberChanged }
                 }
             if isNews { self?.follow(batch.state) }
+            self?.noteChange.yield()
         }
+        noteChange.yield()
         follow(cluster.state)
         let duties = [
             Task { [weak self, outcomes] in
@@ -98,14 +106,14 @@ public final class ProviderAgreement: Sendable {
             Task { [weak self] in
                 while !Task.isCancelled {
                     self?.tell()
-                    try? await Task.sleep(for: Self.interval)
+                    try? await Task.sleep(untilNextMultipleOf: Self.interval)
                 }
             },
             Task { [budgets] in await budgets.run() },
             Task { [router, cluster] in
                 while !Task.isCancelled {
                     router.maintainKeys(canEnable: cluster.canEnableKeys)
-                    try? await Task.sleep(for: Self.interval)
+                    try? await Task.sleep(untilNextMultipleOf: Self.interval)
                 }
             },
         ]

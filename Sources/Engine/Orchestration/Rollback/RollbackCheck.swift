@@ -4,6 +4,7 @@ import Raft
 import RaftServer
 public import Storage
 public import Telemetry
+import Threads
 
 /// Notices that the data directories were rolled back while PostgreSQL was not (`design/storage.md`).
 ///
@@ -64,7 +65,7 @@ public final class RollbackCheck: Sendable {
             let isRolledBack = cluster.hasRecovered && cluster.isRolledBack
             if isRolledBack, !wasRolledBack { logger.error("\(Cluster.rollbackReason)") }
             wasRolledBack = isRolledBack
-            try? await Task.sleep(for: delay)
+            if delay > .zero { try? await Task.sleep(untilNextMultipleOf: delay) }
         }
     }
 

@@ -16,6 +16,8 @@ struct BudgetAgreement: Sendable {
     let logger: Logger
     let wakeUps: AsyncStream<Void>
     let wake: AsyncStream<Void>.Continuation
+    /// Has an element after a model call or an applied entry. An idle node has no ticks until then.
+    let changes: AsyncStream<Void>
 
     /// Call this before the router serves a request.
     func recoverSpending() {
@@ -24,15 +26,20 @@ struct BudgetAgreement: Sendable {
 
     /// Runs until it is cancelled.
     func run() async {
+        let (saves, save) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         await withDiscardingTaskGroup { group in
             group.addTask { await write() }
-            group.addTask {
-                while (try? await Task.sleep(for: Self.tick)) != nil { await saveSpending() }
-            }
+            group.addTask { for await _ in saves { await saveSpending() } }
             // This goes on while a write waits for a quorum.
-            while (try? await Task.sleep(for: Self.tick)) != nil {
-                router.admitWaitingCalls()
-                wake.yield()
+            for await _ in changes {
+                var isIdle = false
+                while !isIdle, (try? await Task.sleep(for: Self.tick)) != nil {
+                    // One more tick follows the last activity, and saves that nothing is at risk.
+                    isIdle = router.isBudgetKeeperIdle
+                    router.admitWaitingCalls()
+                    wake.yield()
+                    save.yield()
+                }
             }
         }
     }

@@ -6,6 +6,7 @@ import Orchestration
 import Providers
 import Storage
 import Telemetry
+import Threads
 
 /// The settings under `usage`.
 struct UsageSettings: SettingGroup {
@@ -50,7 +51,7 @@ struct UsageFeature: NodeFeature {
                 // Replaying the log would count old tokens as new ones.
                 let quotas = cluster.hasRecovered ? cluster.state.quotas(tenant: tenant) : []
                 router.sampleTokens(of: quotas, tenant: tenant)
-                try? await Task.sleep(for: Self.samplingInterval)
+                try? await Task.sleep(untilNextMultipleOf: Self.samplingInterval)
             }
         }
         Self.registerBudgetMetrics(of: router, on: cluster, in: node.registry)

@@ -3,6 +3,7 @@ import Logging
 import Raft
 import SwiftProtobuf
 import Synchronization
+import Threads
 
 /// Signs this node's tokens, with a key that all nodes know from the state.
 ///
@@ -64,7 +65,7 @@ final class TokenSigner: Sendable {
     func run() async {
         while !Task.isCancelled {
             await renew()
-            try? await Task.sleep(for: Self.checkInterval)
+            try? await Task.sleep(untilNextMultipleOf: Self.checkInterval)
         }
     }
 

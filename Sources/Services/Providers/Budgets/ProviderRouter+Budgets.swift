@@ -16,6 +16,7 @@ extension ProviderRouter {
             let quotas = account.quotas.map { context.log.refreshed($0, tenant: account.tenant) }
             return keeper.admit(call, quotas: quotas, context)
         }
+        hooks.spendingChanged()
         switch verdict {
         case .admitted: return call
         case .refused(let error): throw error
@@ -74,6 +75,11 @@ extension ProviderRouter {
 
     /// Call this regularly, but only when every change of the previous plan is applied or can no longer be.
     public func planBudgets() -> BudgetPlan { withBudgets { $0.plan($1) } }
+
+    /// Whether nothing needs to be planned, saved or reported until a call starts or the log changes.
+    public var isBudgetKeeperIdle: Bool {
+        state.withLock { $0.budgets.activities.isEmpty && $0.budgets.queues.isEmpty && $0.budgets.ledger.isSettled }
+    }
 
     /// For a node that stops: the changes that return its unused shares.
     public func surrenderBudgets() -> [BudgetShares] { withBudgets { $0.surrender($1) } }

@@ -34,6 +34,8 @@ public final class ProviderRouter: Sendable {
         public var spendingLog: @Sendable () -> any SpendingLog
         /// Calls wait for a budget, so `planBudgets` may have something to do. Must not wait.
         public var budgetIsAwaited: @Sendable () -> Void
+        /// A call is reserved or booked, so `isBudgetKeeperIdle` may have become false. Must not wait.
+        public var spendingChanged: @Sendable () -> Void
         /// Something that all nodes should know. Called on the thread that found out: must not wait.
         public var notice: @Sendable (ProviderNotice) -> Void
         /// Called wherever something is to be counted: must not wait.
@@ -46,6 +48,7 @@ public final class ProviderRouter: Sendable {
             acceptsOpaqueContent: @escaping @Sendable (ProviderID) -> Bool = { _ in true },
             spendingLog: @escaping @Sendable () -> any SpendingLog = { EmptySpendingLog() },
             budgetIsAwaited: @escaping @Sendable () -> Void = {},
+            spendingChanged: @escaping @Sendable () -> Void = {},
             notice: @escaping @Sendable (ProviderNotice) -> Void = { _ in },
             observe: @escaping @Sendable (RouterEvent) -> Void = { _ in }
         ) {
@@ -53,6 +56,7 @@ public final class ProviderRouter: Sendable {
             self.acceptsOpaqueContent = acceptsOpaqueContent
             self.spendingLog = spendingLog
             self.budgetIsAwaited = budgetIsAwaited
+            self.spendingChanged = spendingChanged
             self.notice = notice
             self.observe = observe
         }

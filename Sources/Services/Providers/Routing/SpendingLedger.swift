@@ -116,6 +116,9 @@ struct SpendingLedger: Sendable {
         lastRecoveredReport = reportCount
     }
 
+    /// Whether the log has everything that was booked.
+    var isSettled: Bool { pending.isEmpty && reports.isEmpty }
+
     var hasRecoveredReports: Bool { reports.contains { $0.number <= lastRecoveredReport } }
 
     private static func byCounter(_ payers: [Payer: Spending]) -> SpendingByTenant {

@@ -21,6 +21,7 @@ extension ProviderRouter {
             }
             return state.usageObserver
         }
+        hooks.spendingChanged()
         observer?(record)
         bill?.add(record, roundedTo: billed)
     }
