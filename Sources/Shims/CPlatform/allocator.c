@@ -1,4 +1,4 @@
-// Options of jemalloc, which release builds link in place of glibc's allocator. MALLOC_CONF overrides them.
+// Options of jemalloc, which amas links in place of glibc's allocator. MALLOC_CONF overrides them.
 //
 // Freed memory goes back to the system within seconds. It is also unmapped, because the memory limit of a tool process
 // (RLIMIT_DATA) counts every writable mapping.

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Controls jemalloc, which only release builds link.
+/// Controls jemalloc, which plain `swift build` links only in a release build.
 enum Allocator {
     private typealias Control =
         @convention(c) (
