@@ -1,3 +1,4 @@
+import Glibc
 import LoopbackClient
 import LoopbackServer
 import Synchronization
@@ -25,8 +26,12 @@ extension ProcessTests {
                     var seconds: [Double] = []
                     for (round, node) in cluster.nodes.enumerated() {
                         try await until("more tasks") { load.acceptedCount >= (round + 1) * 80 }
+                        // A plan takes milliseconds, so by chance no node might have one that is half done.
+                        receiver.isHolding = true
+                        try await until("plans wait for the receiver") { receiver.heldCount >= 6 }
                         let begun = ContinuousClock.now
                         try await cluster.kill(node.name, round == 1 ? "STOP" : "KILL")
+                        receiver.isHolding = false
                         let others = cluster.nodes.filter { $0.name != node.name }.map(\.port)
                         try await until("others have all its tasks") {
                             try await cluster.tasksRunning(on: node.name, asSeenBy: others[0]) == 0
@@ -89,6 +94,8 @@ private final class WebhookReceiver: Sendable {
     private struct Seen {
         var names: [String: Set<String>] = [:]
         var deliveries = 0
+        var isHolding = false
+        var heldCount = 0
     }
 
     private let server: LoopbackServer
@@ -105,7 +112,10 @@ private final class WebhookReceiver: Sendable {
             seen.value.withLock {
                 $0.names[request.target, default: []].insert(request["x-github-delivery"] ?? "")
                 $0.deliveries += 1
+                $0.heldCount += 1
             }
+            while seen.value.withLock({ $0.isHolding }) { usleep(10_000) }
+            seen.value.withLock { $0.heldCount -= 1 }
             try connection.respond(202)
             return .keep
         }
@@ -114,5 +124,16 @@ private final class WebhookReceiver: Sendable {
     var url: String { server.url("/events") }
     var names: [String: Set<String>] { seen.value.withLock { $0.names } }
     var deliveries: Int { seen.value.withLock { $0.deliveries } }
-    func stop() { server.stop() }
+    /// The number of deliveries that wait for their response.
+    var heldCount: Int { seen.value.withLock { $0.heldCount } }
+
+    var isHolding: Bool {
+        get { seen.value.withLock { $0.isHolding } }
+        set { seen.value.withLock { $0.isHolding = newValue } }
+    }
+
+    func stop() {
+        isHolding = false
+        server.stop()
+    }
 }

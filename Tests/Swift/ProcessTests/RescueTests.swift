@@ -18,7 +18,7 @@ extension ProcessTests {
             try await cluster.killDatabase()
             let lost = try await cluster.submitHeld(2)
             try await cluster.down()
-            let replay = try #require(try cluster.replays().first)
+            let replay = try LogReplay(cluster.logs()[0])
             let key = try #require(TaskKey(tenant: "default", id: lost))
             let entry = try #require(replay.state.task(key)).createdRevision.index
             for node in cluster.nodes {

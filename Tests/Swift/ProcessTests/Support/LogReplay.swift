@@ -36,23 +36,16 @@ struct LogReplay {
     private(set) var ofEndedSessions = 0
     private var tasksWithCompletedSteps: Set<String> = []
 
-    /// - Parameter data: the data folder of a node that is down.
-    init(data: String, cluster: String, node: UInt64) throws {
-        let opened = try DurableLog.open(
-            in: PosixLogStorage(folder: data), owner: LogOwner(clusterID: cluster, nodeID: node, group: 0),
-            whenEmpty: .refuse)
+    init(_ entries: [Entry]) throws {
         var ended: Set<String> = []
-        for stored in opened.recovered.entries {
-            let (index, term) = (LogIndex(stored.index), Term(stored.term))
-            guard let entry = EntryPayload.decode(stored.payload, index: index, term: term) else {
-                throw NeverHappened(description: "entry \(stored.index) can be read")
-            }
+        for entry in entries {
+            let (index, term) = (entry.index, entry.term)
             let applied: Applied =
                 switch entry.kind {
                 case .command: try state.apply(index: index, term: term, entry: entry.data)
                 case .noop, .configuration: state.applyInternal(index: index, term: term)
                 }
-            hashes[stored.index] = applied.hash
+            hashes[index.rawValue] = applied.hash
             if applied.isDuplicate { duplicates += 1 }
             switch applied.outcome {
             case .rejected(.fenced): fenced += 1
@@ -90,14 +83,22 @@ struct LogReplay {
 }
 
 extension ClusterProcesses {
-    /// Of every node; all of them must be down.
-    func replays() throws -> [LogReplay] {
+    /// The log of every node; all of them must be down.
+    func logs() throws -> [[Entry]] {
         try nodes.enumerated().map { place, node in
             let folder = "\(self.folder)/nodes/\(node.name)"
             let configuration = try String(contentsOfFile: folder + "/amas.yaml", encoding: .utf8)
             let line = configuration.split(separator: "\n").first { $0.hasPrefix("  id: ") } ?? ""
-            return try LogReplay(
-                data: folder + "/data", cluster: String(line.dropFirst(6)), node: UInt64(place + 1))
+            let owner = LogOwner(clusterID: String(line.dropFirst(6)), nodeID: UInt64(place + 1), group: 0)
+            let opened = try DurableLog.open(
+                in: PosixLogStorage(folder: folder + "/data"), owner: owner, whenEmpty: .refuse)
+            return try opened.recovered.entries.map { stored in
+                let (index, term) = (LogIndex(stored.index), Term(stored.term))
+                guard let entry = EntryPayload.decode(stored.payload, index: index, term: term) else {
+                    throw NeverHappened(description: "entry \(stored.index) can be read")
+                }
+                return entry
+            }
         }
     }
 }

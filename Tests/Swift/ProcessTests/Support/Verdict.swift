@@ -29,20 +29,19 @@ extension ClusterProcesses {
         for task in accepted.keys { #expect(written[task] == "completed", "\(task) in PostgreSQL") }
 
         try await down()
-        let replays = try replays()
-        for replay in replays {
-            let hash = try #require(replay.hashes[UInt64(index)])
-            #expect(hashes == ["\(hash)"], "a replayed log gives another hash")
-        }
-        let replay = try #require(replays.first)
+        let logs = try logs()
+        let replay = try LogReplay(logs[0])
+        let hash = try #require(replay.hashes[UInt64(index)])
+        #expect(hashes == ["\(hash)"], "the replayed log gives another hash")
         for task in accepted.keys { #expect(replay.endings[task] == 1, "terminal transitions of \(task)") }
         // What nobody was told of may be there too, but nothing may be there twice.
         #expect(Set(replay.endings.values) == [1])
         let keys = accepted.values
         #expect(Set(keys).count == keys.count, "one key gave two tasks")
-        // Only how far each log reaches may differ, by what was written while the nodes went down.
-        for other in replays {
-            expectEqual(other.events, replay.events, to: min(other.events.count, replay.events.count))
+        // Equal entries give an equal replay. The logs may differ only in what was written while the nodes went down.
+        for other in logs.dropFirst() {
+            let shared = zip(logs[0], other).prefix { $0 == $1 }.count
+            #expect(shared >= index, "the logs differ at entry \(shared + 1)")
         }
         for follower in followers { expect(follower, sawAllOf: replay) }
         return replay
