@@ -2,6 +2,7 @@
 
 import re
 import tempfile
+from pathlib import Path
 
 import yaml
 
@@ -36,14 +37,26 @@ def check_alerts():
               if rule["annotations"]["runbook"].endswith("#" + name.lower()) and rule["annotations"]["dashboard"] in boards}
     verify(f"each of {len(rules)} alerts has a runbook, a dashboard and test cases",
            (rules.keys() ^ runbooks) | (rules.keys() ^ cases.keys()) | (rules.keys() ^ linked))
-    tests = [unit_test(rules[name], case, fires) for name, case in cases.items() for fires in [False, True]]
+    tests = {name: [unit_test(rules[name], case, fires) for fires in [False, True]] for name, case in cases.items()}
     # A backup that was never reported has no series.
-    tests.append(unit_test(rules["AmasBackupMissing"], {"up": "1+0"}, True))
-    with tempfile.NamedTemporaryFile("w") as file:
-        yaml.safe_dump({"rule_files": RULES, "evaluation_interval": "1m", "tests": tests}, file)
-        # With its small heap, promtool would spend much of its time collecting garbage.
-        run("env", "GOGC=800", "promtool", "test", "rules", file.name)
-    verify(f"{len(tests)} unit tests: each alert fires in one test and stays inactive in another")
+    tests["AmasBackupMissing"].append(unit_test(rules["AmasBackupMissing"], {"up": "1+0"}, True))
+    records = [rule for group in read("prometheus/recording.yml")["groups"] for rule in group["rules"]]
+    with tempfile.TemporaryDirectory() as directory:
+        files = [write_tests(Path(directory, name), rules[name], records, tests[name]) for name in tests]
+        run("promtool", "test", "rules", *files)
+    verify(f"{sum(map(len, tests.values()))} unit tests: each alert fires in one test and stays inactive in another")
+
+
+def write_tests(stem: Path, alert: dict, records: list[dict], tests: list[dict]) -> Path:
+    """promtool evaluates every rule in every test, so an alert's tests get only the recording rules that it needs."""
+    needed = [alert]
+    for record in reversed(records):
+        if any(record["record"] in rule["expr"] for rule in needed):
+            needed.insert(0, record)
+    rule_file, test_file = stem.with_suffix(".rules"), stem.with_suffix(".tests")
+    rule_file.write_text(yaml.safe_dump({"groups": [{"name": stem.name, "rules": needed}]}))
+    test_file.write_text(yaml.safe_dump({"rule_files": [str(rule_file)], "evaluation_interval": "1m", "tests": tests}))
+    return test_file
 
 
 def loose_ends():
