@@ -28,7 +28,7 @@ write_haproxy_configuration() {
   [ "$connections" != unlimited ] && [ "$connections" -lt 40200 ] || connections=40200
   connections=$(((connections - 200) / 2))
   # What a server is asked stands before the first dash of its name.
-  for number in $(seq 9); do
+  for number in $(seq "${BALANCER_PLACES:-9}"); do
     servers="$servers
   server readyz-node$number $(host_of "$number"):$((${AMAS_URL##*:} + number)) check
   server livez-node$number $(host_of "$number"):$((${AMAS_URL##*:} + number)) check backup inter 2s"

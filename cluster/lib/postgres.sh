@@ -49,9 +49,12 @@ start_postgres() {
   fi
   home=$(readlink -f "$data/pg")
   if ! as_postgres "$programs/pg_ctl" -D "$home/data" status >/dev/null 2>&1; then
+    # Filling a new 16 MB segment with zeros pays only if the server runs for long.
+    local settings="-c max_connections=200"
+    [ "${TEST_TEMPORARY_DATABASE:-no}" = no ] || settings+=" -c wal_init_zero=off"
     # No Unix socket: its path would be too long in a deep folder. The server must not hold the script's lock.
     as_postgres "$programs/pg_ctl" -D "$home/data" -l "$home/log" -w -t 60 \
-      -o "-p $port -c listen_addresses=$(host_of 254) -c unix_socket_directories='' -c max_connections=200" start \
+      -o "-p $port -c listen_addresses=$(host_of 254) -c unix_socket_directories='' $settings" start \
       >>"$data/pg.log" 2>&1 9>&- || { tail -5 "$home/log" >&2; fail "PostgreSQL did not start; see $home/log"; }
   fi
   head -1 "$home/data/postmaster.pid" >"$data/pg.pid"

@@ -24,6 +24,8 @@ create_environment() {
   # files inside the environment, also under `python -B`, which is only meant to keep it out of the source tree.
   echo 'import sys; sys.pycache_prefix = sys.prefix + "/bytecode"; sys.dont_write_bytecode = False' \
     >"$(echo "$1"/lib/python*/site-packages)/bytecode.pth"
+  # The default threshold makes the garbage collector scan the frameworks' modules hundreds of times while they load.
+  echo 'import gc; gc.set_threshold(20000)' >"$(echo "$1"/lib/python*/site-packages)/gc.pth"
   mkdir "$1/bytecode"
 }
 

@@ -38,7 +38,7 @@ def provider():
 
 
 @pytest.fixture(scope="session")
-def cluster(workspace, provider):
+def cluster(workspace, provider, node_count):
     port = free_port_range()
     settings = {
         "AMAS_EGRESS_ALLOW_HTTP": "true",
@@ -53,7 +53,8 @@ def cluster(workspace, provider):
         "AMAS_SANDBOX_PROCESSES": "32",
         "AMAS_WORKSPACE_ROOTS": str(workspace),
     }
-    with running_cluster(Path(os.environ["TEST_AMAS"]), None, port, **settings) as running:
+    program = Path(os.environ["TEST_AMAS"])
+    with running_cluster(program, None, port, "--nodes", str(node_count), **settings) as running:
         yield running
 
 

@@ -9,6 +9,8 @@ from harness import NODES
 from harness.provider import Script
 from project import AVERAGE, Run, answer, edit, write
 
+pytestmark = pytest.mark.three_nodes
+
 FILES = {
     "a.py": AVERAGE,
     "Dockerfile": "FROM debian:latest\n",

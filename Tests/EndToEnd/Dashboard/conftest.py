@@ -17,7 +17,7 @@ def pytest_collection_modifyitems(items):
 
 
 @pytest.fixture(scope="session")
-def cluster(tmp_path_factory):
+def cluster(tmp_path_factory, node_count):
     secret = tmp_path_factory.mktemp("oidc") / "secret"
     secret.write_text("the client's secret")
     port = free_port_range()
@@ -40,7 +40,7 @@ def cluster(tmp_path_factory):
     amas, simulator = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
     with (
         running_server(command, lambda: is_listening(port + 81)),
-        running_cluster(amas, simulator, port, **oidc) as running,
+        running_cluster(amas, simulator, port, "--nodes", str(node_count), **oidc) as running,
     ):
         for role in ROLES:
             running.create_user(role, role)

@@ -11,6 +11,8 @@ import pytest
 from harness import NODES, eventually, is_listening
 from playwright.sync_api import expect
 
+pytestmark = pytest.mark.three_nodes
+
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 GREETING = "Hello! How can I help <b>you</b>?"
 LOST = "Let me think about this for a very long time, and then for a little longer."

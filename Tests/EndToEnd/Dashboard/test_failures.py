@@ -10,7 +10,7 @@ from harness import eventually
 from harness.browser import log_in, wait_until_loaded
 from playwright.sync_api import expect
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.three_nodes]
 
 # Keeps every text that the connection indicator has shown.
 RECORD_STATES = """() => {

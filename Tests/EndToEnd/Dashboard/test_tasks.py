@@ -184,6 +184,7 @@ def test_a_custom_agent_is_created_edited_and_run(page, cluster):
     expect(page.get_by_role("region", name="Timeline")).to_contain_text("note_finder")
 
 
+@pytest.mark.three_nodes
 @pytest.mark.slow
 def test_providers_and_members_are_controlled(page, cluster):
     log_in(page, "/ui/providers")

@@ -36,14 +36,15 @@ def model(server):
 
 
 @pytest.fixture(scope="session")
-def cluster(server):
+def cluster(server, node_count):
     provider = {"id": "scripted", "tier": 1, "dialect": "openai", "base_url": f"{server.url}/v1", "model": "served"}
     settings = {
         "AMAS_PROVIDERS": json.dumps([{**provider, "embedding_model": "vectors", **PRICES}]),
         "AMAS_ROUTER_HEDGE_PERCENT": "0",
         "AMAS_JOURNAL_RECORD_PROMPTS": "false",
     }
-    with running_cluster(Path(os.environ["TEST_AMAS"]), None, free_port_range(), **settings) as running:
+    program = Path(os.environ["TEST_AMAS"])
+    with running_cluster(program, None, free_port_range(), "--nodes", str(node_count), **settings) as running:
         yield running
 
 

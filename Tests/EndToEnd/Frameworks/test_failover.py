@@ -7,6 +7,8 @@ import pytest
 from harness import NODES, eventually
 from support import TIMEOUT, fail_once, node_fault, node_urls
 
+pytestmark = pytest.mark.three_nodes
+
 CHAT = {"model": "auto", "messages": [{"role": "user", "content": "Say something."}]}
 
 

@@ -15,6 +15,8 @@ from scripted import orders, script
 from spans import await_spans, submit_traced
 from support import TIMEOUT, awaited_approval, node_urls
 
+pytestmark = pytest.mark.three_nodes
+
 
 @contextlib.contextmanager
 def worker_to_kill(cluster, path, output):

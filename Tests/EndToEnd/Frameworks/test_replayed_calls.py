@@ -18,6 +18,8 @@ from harness import NODES, eventually, unique
 from support import TIMEOUT, approve_until_finished, claim, create_agent, fail_once, progress, worker_key
 from vendor import Rejection
 
+pytestmark = pytest.mark.three_nodes
+
 MESSAGES = [{"role": "user", "content": "Say something."}]
 CHAT = {"model": "auto", "messages": MESSAGES}
 

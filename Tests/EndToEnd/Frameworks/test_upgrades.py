@@ -19,6 +19,8 @@ from scripted import orders, script
 from support import TIMEOUT, awaited_approval, node_urls
 from support_agents import SUPPORTS
 
+pytestmark = pytest.mark.three_nodes
+
 RELEASE = "34e0ce8"
 HERE = Path(__file__).parent
 SOURCES = PROJECT / "Sources/Python"

@@ -23,7 +23,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 @pytest.fixture(scope="session")
-def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Amas]:
+def shared_cluster(tmp_path_factory: pytest.TempPathFactory, node_count: int) -> Iterator[Amas]:
     port = free_port_range()
     settings = {
         "AMAS_EGRESS_ALLOW_HTTP": "true",
@@ -36,7 +36,8 @@ def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Amas]:
         "AMAS_INTEGRATIONS_PUBLIC_URL": f"http://localhost:{port}",
         "TZDIR": str(zones.compile_into(tmp_path_factory.mktemp("zoneinfo"))),
     }
-    with running_cluster(Path(os.environ["TEST_AMAS"]), None, port, **settings) as cluster:
+    program = Path(os.environ["TEST_AMAS"])
+    with running_cluster(program, None, port, "--nodes", str(node_count), **settings) as cluster:
         yield Amas(cluster)
 
 

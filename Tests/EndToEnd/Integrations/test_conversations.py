@@ -49,6 +49,7 @@ def posted(slack, thread):
     return [message["text"] for message in slack.messages if message["thread_ts"] == thread]
 
 
+@pytest.mark.three_nodes
 def test_a_slack_thread_is_a_conversation_and_gets_its_replies_and_reports(amas, start, agent):
     slack = start(Slack)
     integration = amas.connect(slack)
@@ -77,6 +78,7 @@ def test_a_slack_thread_is_a_conversation_and_gets_its_replies_and_reports(amas,
     assert posted(slack, SECOND_THREAD) == ["Turn 1 b", "Turn 3 exported"]
 
 
+@pytest.mark.three_nodes
 def test_a_jira_issue_is_a_conversation_that_does_not_get_its_own_replies(amas, start, agent):
     def comment(body, **restriction):
         author = {"accountId": "5b10ac8d82e05b22cc7d4ef5", "displayName": "Ada", "accountType": "atlassian"}

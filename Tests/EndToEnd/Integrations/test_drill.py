@@ -8,6 +8,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
+import pytest
 import webhooks
 from client import Amas, eventually
 from harness import NODES, send, unique
@@ -16,6 +17,8 @@ from mocks.github import GitHub
 from mocks.n8n import N8n
 from mocks.salesforce import Salesforce
 from mocks.slack import Slack
+
+pytestmark = pytest.mark.three_nodes
 
 # A round has one fault, and so many webhooks and so many actions.
 FULL = ["kill the leader"] * 8 + ["pause the leader", "kill a follower"] + ["kill the leader"] * 6

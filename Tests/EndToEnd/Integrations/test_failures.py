@@ -139,6 +139,7 @@ def test_a_person_decides_about_uncertain_deliveries(amas, start):
     assert effects(mock) == 2
 
 
+@pytest.mark.three_nodes
 def test_a_dedupe_key_acts_once_through_all_nodes(amas, start):
     mock = start(Slack)
     path = f"/integrations/{amas.connect(mock)['name']}/trigger"
@@ -150,6 +151,7 @@ def test_a_dedupe_key_acts_once_through_all_nodes(amas, start):
     assert effects(mock) == 1
 
 
+@pytest.mark.three_nodes
 @pytest.mark.parametrize("kind", [GitHub, Slack, Notion, Jira, Salesforce])
 def test_a_refresh_token_is_used_once_by_concurrent_calls_through_all_nodes(amas, start, kind):
     mock = start(kind)

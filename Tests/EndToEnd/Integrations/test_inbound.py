@@ -34,6 +34,7 @@ def held_task(title: str) -> dict:
     return {"title": title, "task_type": "code_analysis", "parameters": {"code": "1"}, "auto_execute": False}
 
 
+@pytest.mark.three_nodes
 @pytest.mark.parametrize("kind", EVENTS)
 def test_an_event_fires_a_rule_once_however_often_it_is_delivered(amas, start, kind):
     mock, (event_type, make) = start(kind), EVENTS[kind]

@@ -1,5 +1,6 @@
 """Rules that send a message to a waiting task."""
 
+import pytest
 import webhooks
 from harness import NODES, eventually, unique
 from mocks.slack import Slack
@@ -7,6 +8,7 @@ from mocks.slack import Slack
 THREAD = "slack:{{event.thread_ts}}"
 
 
+@pytest.mark.three_nodes
 def test_the_replies_of_a_slack_thread_reach_its_task_once_and_in_order(amas, start):
     mock = start(Slack)
     integration = amas.connect(mock)

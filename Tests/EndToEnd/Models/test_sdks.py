@@ -40,7 +40,7 @@ def cluster():
         for name in [name for name in os.environ if name.startswith(("OPENAI_", "ANTHROPIC_"))]:
             if name != "OPENAI_AGENTS_DISABLE_TRACING":
                 environment.delenv(name)
-        with running_cluster(amas, simulator, free_port_range()) as running:
+        with running_cluster(amas, simulator, free_port_range(), "--nodes", "1") as running:
             environment.setenv("OPENAI_BASE_URL", f"{running.url}/v1")
             environment.setenv("OPENAI_API_KEY", running.key)
             environment.setenv("ANTHROPIC_BASE_URL", running.url)

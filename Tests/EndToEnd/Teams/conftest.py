@@ -36,8 +36,8 @@ def start():
 
 
 @pytest.fixture(scope="session")
-def cluster(start):
-    with start(AMAS_QUOTAS_LOG_MEGABYTES="1") as running:
+def cluster(start, node_count):
+    with start("--nodes", str(node_count), AMAS_QUOTAS_LOG_MEGABYTES="1") as running:
         running.api("PATCH", "/cluster/settings", {"task_visibility": "team"})
         catch_up(running)
         yield running

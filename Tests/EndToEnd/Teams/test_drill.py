@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import eventually, unique
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.three_nodes]
 
 IS_FULL = os.environ.get("TEST_ALL") == "yes"
 BUDGET_BYTES = (256 if IS_FULL else 16) << 20

@@ -1,4 +1,4 @@
-"""All tests share one cluster. Each has its own queue and agents."""
+"""The tests share a cluster of one node, and then one of three. Each has its own queue and agents."""
 
 import contextlib
 import os
@@ -38,9 +38,9 @@ def hang_guard() -> Iterator[None]:
 
 
 @pytest.fixture(scope="session")
-def cluster() -> Iterator[Cluster]:
+def cluster(node_count: int) -> Iterator[Cluster]:
     programs = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
-    with running_cluster(*programs, free_port_range()) as running:
+    with running_cluster(*programs, free_port_range(), "--nodes", str(node_count)) as running:
         yield running
 
 

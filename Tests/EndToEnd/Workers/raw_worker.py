@@ -3,7 +3,7 @@
 import itertools
 from concurrent.futures import Future, ThreadPoolExecutor
 
-from harness import NODES, Cluster, Reply, eventually, unique
+from harness import Cluster, Reply, eventually, unique
 from support import create_agent
 
 
@@ -17,7 +17,7 @@ class RawQueue:
     def __init__(self, cluster: Cluster, pool: ThreadPoolExecutor) -> None:
         self.cluster = cluster
         self.name = unique("agent_")
-        self.nodes = itertools.cycle(NODES)
+        self.nodes = itertools.cycle(cluster.nodes)
         self._pool = pool
         create_agent(cluster, self.name, self.name, prompt="first", model="groq", replay_model_calls=True)
 
@@ -90,6 +90,7 @@ class RawQueue:
     def metric(self, name: str, **labels: str) -> list[float]:
         """The values of the nodes that have the series."""
         pairs = ",".join(f'{label}="{value}"' for label, value in {"queue": self.name, **labels}.items())
-        pages = [self.cluster.send("GET", "/metrics", url=self.cluster.node_url(node)).text for node in NODES]
+        urls = map(self.cluster.node_url, self.cluster.nodes)
+        pages = [self.cluster.send("GET", "/metrics", url=url).text for url in urls]
         lines = "\n".join(pages).splitlines()
         return [float(line.split()[1]) for line in lines if line.startswith(f"{name}{{{pairs}}} ")]

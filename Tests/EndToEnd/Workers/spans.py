@@ -2,7 +2,7 @@
 
 import uuid
 
-from harness import NODES, Cluster, eventually
+from harness import Cluster, eventually
 
 
 def submit_traced(cluster: Cluster, agent: str, **fields: object) -> str:
@@ -24,7 +24,7 @@ def await_spans(cluster: Cluster, task_id: str, prefix: str, count: int) -> list
     path = f"/api/v1/system/traces/{events[0]['traceparent'].split('-')[1]}"
 
     def read() -> list[dict]:
-        documents = [cluster.send("GET", path, url=cluster.node_url(node)).json for node in NODES]
+        documents = [cluster.send("GET", path, url=cluster.node_url(node)).json for node in cluster.nodes]
         scopes = [scope for each in documents for part in each["resourceSpans"] for scope in part["scopeSpans"]]
         found = [span for scope in scopes for span in scope.get("spans", []) if span["name"].startswith(prefix)]
         return found if len(found) >= count else []

@@ -7,14 +7,14 @@ import signal
 from collections.abc import Iterator
 
 import amas
-from harness import NODES, PASSWORD, Cluster, Failure, eventually, request, unique
+from harness import PASSWORD, Cluster, Failure, eventually, request, unique
 
 # Only turns a hang into a failure.
 TIMEOUT = 60
 
 
 def node_urls(cluster: Cluster, first: str = "node1") -> str:
-    return ",".join(cluster.node_url(node) for node in sorted(NODES, key=lambda node: node != first))
+    return ",".join(cluster.node_url(node) for node in sorted(cluster.nodes, key=lambda node: node != first))
 
 
 def progress(cluster: Cluster, task_id: str) -> dict:

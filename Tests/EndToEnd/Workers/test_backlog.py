@@ -3,7 +3,7 @@
 import os
 import subprocess
 
-from harness import NODES, eventually
+from harness import eventually
 from support import create_agent
 
 AGE = "amas_queue_oldest_step_age_seconds"
@@ -17,7 +17,10 @@ def row(queue):
 
 
 def await_unclaimable(queue, count):
-    eventually(lambda: queue.metric("amas_queue_unclaimable_steps") == [count] * len(NODES), f"{count} such steps")
+    eventually(
+        lambda: queue.metric("amas_queue_unclaimable_steps") == [count] * len(queue.cluster.nodes),
+        f"{count} such steps",
+    )
 
 
 def test_the_age_grows_until_the_step_is_claimed(queue):
@@ -26,7 +29,7 @@ def test_the_age_grows_until_the_step_is_claimed(queue):
     *_, age, unclaimable = row(queue)
     assert int(age) >= 1 and unclaimable == "1"
     queue.job(None)
-    eventually(lambda: queue.metric(AGE) == [0] * len(NODES), "an empty queue")
+    eventually(lambda: queue.metric(AGE) == [0] * len(queue.cluster.nodes), "an empty queue")
 
 
 def test_a_busy_worker_counts_only_for_its_own_agents(cluster, queue):
@@ -53,7 +56,7 @@ def test_a_step_needs_a_worker_of_its_version_and_protocol(queue):
 
     def is_unclaimable():
         assert queue.claim("v2") == queue.claim("v1", protocol=1) == []
-        return queue.metric("amas_queue_unclaimable_steps") == [1] * len(NODES)
+        return queue.metric("amas_queue_unclaimable_steps") == [1] * len(queue.cluster.nodes)
 
     eventually(is_unclaimable, "the first worker to be forgotten", interval=0.3)
     queue.job("v1")

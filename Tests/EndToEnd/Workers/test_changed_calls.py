@@ -5,6 +5,8 @@ import asyncio
 import amas
 import pytest
 
+pytestmark = pytest.mark.three_nodes
+
 
 def welcome():
     return "welcome"

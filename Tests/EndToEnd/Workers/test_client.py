@@ -18,6 +18,7 @@ def test_the_installed_package_is_typed_and_has_no_dependencies():
     assert all("; extra == " in requirement for requirement in metadata.requires("amas-sdk"))
 
 
+@pytest.mark.three_nodes
 def test_endpoints_come_from_the_environment_and_a_dead_one_is_skipped(cluster, monkeypatch):
     monkeypatch.setenv("AMAS_URL", f"http://127.0.0.1:{cluster.port + 99}, {cluster.node_url('node2')}/")
     monkeypatch.setenv("AMAS_TOKEN", cluster.key)

@@ -20,6 +20,8 @@ from harness.processes import has_exited
 from harness.volumes import await_readiness, kill_nodes, restore_snapshots, start_nodes, take_snapshots
 from support import TIMEOUT, await_agent, node_fault, node_urls, show
 
+pytestmark = pytest.mark.three_nodes
+
 WORKER = Path(__file__).with_name("conversation_worker.py")
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 CONVERSATIONS = 200 if IS_FULL else 4

@@ -8,8 +8,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import amas
+import pytest
 from harness import NODES, eventually, unique
 from support import TIMEOUT, create_agent, node_fault, show
+
+pytestmark = pytest.mark.three_nodes
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 CHATS = 500 if IS_FULL else 20

@@ -10,6 +10,8 @@ import pytest
 from amas.testing import Environment
 from support import echo, fail_once
 
+pytestmark = pytest.mark.three_nodes
+
 OLD = "reserve", "charge", "receive go", "ship"
 
 

@@ -6,8 +6,11 @@ from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 import amas
+import pytest
 from harness import NODES, eventually, unique
 from support import TIMEOUT, claim, create_agent, node_fault, node_urls, progress, show, worker_fault
+
+pytestmark = pytest.mark.three_nodes
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 FAULTS = [(fault, victim) for victim in ("worker", "assignee", "leader") for fault in ("kill", "pause")]

@@ -145,6 +145,7 @@ def test_a_flush_claims_its_own_children_and_a_join_stores_their_results(queue):
     assert queue.job(None, protocol=3)["task_id"] == parent["task_id"]
 
 
+@pytest.mark.three_nodes
 def test_a_waiting_claim_gets_a_step_that_another_node_accepts(cluster, queue):
     waiting, accepting = (cluster.node_url(node) for node in list(NODES)[:2])
 

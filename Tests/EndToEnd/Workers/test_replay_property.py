@@ -19,6 +19,8 @@ from generated_edits import EDITS, editable, edited, is_inserted_in_checkpoint
 from harness import eventually, unique
 from support import TIMEOUT, awaited_approval
 
+pytestmark = pytest.mark.three_nodes
+
 
 def seeds(full, small):
     return range(*map(int, os.environ.get("TEST_SEEDS", full if IS_FULL else small).split(":")))

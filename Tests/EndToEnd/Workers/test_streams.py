@@ -50,7 +50,7 @@ class Writer:
         self.cluster = cluster
         self.task_id = client.submit(name).id
         self.lease = claim(cluster, name, 600)["lease"]
-        self.nodes = itertools.cycle(NODES)
+        self.nodes = itertools.cycle(cluster.nodes)
 
     def write(self, index, values, **fields):
         body = {"writes": [{"lease": self.lease, "part": "p", "index": index, "values": values, **fields}]}
@@ -61,6 +61,7 @@ class Writer:
         self.cluster.api("POST", "/work/complete", {"lease": self.lease, "result": None})
 
 
+@pytest.mark.three_nodes
 def test_every_kind_of_reader_gets_every_item_while_the_task_runs(cluster, client, serve):
     values = [*(f"token{number}" for number in range(300)), "", "line\nü😀\0", {"n": 2**70}, None, [1.5]]
     was_read = threading.Event()
@@ -433,6 +434,7 @@ def test_a_reader_is_told_that_the_start_of_a_long_stream_is_gone(client, serve)
         client.stream(task.id).text()
 
 
+@pytest.mark.three_nodes
 @pytest.mark.parametrize("fault", ["kill", "pause"])
 def test_a_reader_outlives_its_node(cluster, client, serve, fault):
     is_done = threading.Event()

@@ -132,6 +132,7 @@ def test_a_move_is_refused_unless_its_replay_matches(queue: RawQueue, outcome: s
     assert queue.task(task_id)["execution_metadata"]["version"] == "v1"
 
 
+@pytest.mark.three_nodes
 def test_a_move_commits_only_if_nothing_was_stored_since(cluster: Cluster, queue: RawQueue) -> None:
     task_id = queue.suspended_task("v1")
     queue.message(task_id)
@@ -148,6 +149,7 @@ def test_a_move_commits_only_if_nothing_was_stored_since(cluster: Cluster, queue
     assert problem(move.result()) == (409, "task_busy")
 
 
+@pytest.mark.three_nodes
 def test_a_move_survives_the_death_of_its_worker_and_of_the_leader(cluster: Cluster, queue: RawQueue) -> None:
     task_id = queue.suspended_task(None)
     leader = cluster.api("GET", "/cluster")["leader"]
@@ -168,6 +170,7 @@ def test_a_move_survives_the_death_of_its_worker_and_of_the_leader(cluster: Clus
     assert queue.job("v2")["attempt"] == 2
 
 
+@pytest.mark.three_nodes
 def test_a_replay_whose_requesting_node_has_died_moves_nothing(cluster: Cluster, queue: RawQueue) -> None:
     task_id = queue.suspended_task("v1")
     leader = cluster.api("GET", "/cluster")["leader"]

@@ -13,6 +13,8 @@ from amas.testing import Environment, ReplayError
 from harness import eventually, unique
 from support import TIMEOUT, create_agent, provider_calls
 
+pytestmark = pytest.mark.three_nodes
+
 
 class Queue:
     def __init__(self, cluster, client, stack):

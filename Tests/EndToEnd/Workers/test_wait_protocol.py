@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from harness import NODES, eventually, unique
+from harness import eventually, unique
 from support import TIMEOUT, create_agent, progress
 
 
@@ -16,7 +16,7 @@ class Step:
     def __init__(self, cluster, client, **fields):
         self.cluster = cluster
         self.agent = unique("agent_")
-        self.nodes = itertools.cycle(NODES)
+        self.nodes = itertools.cycle(cluster.nodes)
         create_agent(cluster, self.agent, self.agent, cancel_grace_seconds=3600)
         self.id = client.submit(self.agent, **fields).id
         self.job = self.claim()

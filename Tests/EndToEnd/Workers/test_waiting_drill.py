@@ -7,8 +7,11 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import amas
+import pytest
 from harness import NODES
 from support import TIMEOUT, create_agent, node_fault, node_urls, provider_calls, show, worker_fault
+
+pytestmark = pytest.mark.three_nodes
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 FAULTS = [(fault, victim) for victim in ("worker", "follower", "leader") for fault in ("kill", "pause")]

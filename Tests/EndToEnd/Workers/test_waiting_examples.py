@@ -1,8 +1,11 @@
 """Runs the chat and the fan-out of docs/examples, and kills their workers halfway."""
 
 import amas
+import pytest
 from harness import PROJECT, eventually
 from support import TIMEOUT, await_agent, provider_calls
+
+pytestmark = pytest.mark.three_nodes
 
 EXAMPLES = PROJECT / "docs/examples"
 

@@ -5,7 +5,6 @@ import itertools
 import json
 from urllib.parse import quote, urlsplit
 
-from harness import NODES
 from support import TIMEOUT
 
 
@@ -24,7 +23,7 @@ class Holder:
         self.token = created["token"]
         self.sender = created["sender"]
         self.path = f"/agents/{agent}/conversations/{quote(key, safe='')}"
-        self._nodes = itertools.cycle(NODES)
+        self._nodes = itertools.cycle(cluster.nodes)
 
     def request(self, method, path, body=None, **headers):
         url = self.cluster.node_url(next(self._nodes))

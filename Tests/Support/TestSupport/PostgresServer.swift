@@ -129,7 +129,7 @@ private final class PostmasterProcess: @unchecked Sendable {
             try asServerUser() + [
                 binary("postgres"), "-D", folder + "/data", "-p", "\(port)", "-c", "listen_addresses=127.0.0.1",
                 "-c", "unix_socket_directories=\(folder)", "-c", "fsync=off", "-c", "max_connections=200",
-                "-c", "shared_buffers=16MB",
+                "-c", "shared_buffers=16MB", "-c", "wal_init_zero=off",
             ]
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
         process.arguments = arguments

@@ -86,7 +86,9 @@ class Connection:
 def connections(cluster: Cluster) -> Iterator[list[Connection]]:
     """One connection to each node."""
     with contextlib.ExitStack() as stack:
-        yield [stack.enter_context(contextlib.closing(Connection(cluster, node))) for node in NODES]
+        yield [
+            stack.enter_context(contextlib.closing(Connection(cluster, node))) for node in NODES[: len(cluster.nodes)]
+        ]
 
 
 def settle(cluster: Cluster) -> None:

@@ -1,4 +1,4 @@
-"""A three-node cluster with PostgreSQL, Redis and HAProxy, started by ./cluster/up."""
+"""A cluster with PostgreSQL, Redis and HAProxy, started by ./cluster/up."""
 
 import contextlib
 import os
@@ -38,6 +38,11 @@ class Cluster(Endpoint):
     def variables(self) -> dict[str, str]:
         """AMAS_URL, AMAS_NODES, AMAS_TOKEN, AMAS_PG and AMAS_PIDS."""
         return dict(line.split("=", 1) for line in (self.data / "cluster.env").read_text().splitlines())
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        count = self.flags[self.flags.index("--nodes") + 1] if "--nodes" in self.flags else len(NODES)
+        return tuple(f"node{number + 1}" for number in range(int(count)))
 
     def node_url(self, node: str) -> str:
         return f"http://127.0.0.1:{self.port + int(node.removeprefix('node'))}"
@@ -106,6 +111,9 @@ def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, 
         if os.environ.get("TEST_ALL") == "no":
             environment["AMAS_ACCESS_PASSWORD_COST"] = "10"
         cluster = Cluster(amas, directory, port, environment, flags)
+        if "TEST_ALL" in os.environ:
+            # No suite adds a node, and HAProxy would check each unused place eight times a second.
+            environment["BALANCER_PLACES"] = str(len(cluster.nodes))
         if simulator:
             process = stack.enter_context(subprocess.Popen([simulator, f"--port={port + 80}"], stdout=subprocess.PIPE))
             stack.callback(process.terminate)
