@@ -160,7 +160,8 @@ class World:
 
 
 @pytest.fixture(scope="module", params=["teams", "policy"])
-def world(request, start, outside):
+def world(request, start, outside, node_count):
+    """The shared cluster needs `node_count`, which pytest cannot add to a test once it runs."""
     if request.param == "teams":
         yield World(request.getfixturevalue("cluster"), outside, True)
         return

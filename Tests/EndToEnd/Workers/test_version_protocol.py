@@ -69,6 +69,7 @@ def test_a_version_that_lacks_an_agent_is_not_deployed(cluster: Cluster, queue: 
     assert queue.deploy("v1").status == queue.deploy("v2", force=True).status == 200
 
 
+@pytest.mark.three_nodes
 def test_a_version_without_workers_is_reported(cluster: Cluster, queue: RawQueue) -> None:
     task_id = queue.suspended_task("v1")
     assert queue.move(task_id, "gone", force=True).result().json["steps"][0]["outcome"] == "skipped"

@@ -109,7 +109,9 @@ struct OrderedMapTests {
             if node.isLeaf { room = max(room, node.keys.capacity, node.values.capacity) }
         }
         // One more before it is split, and what the allocator rounds up.
-        #expect((32...35).contains(room), "\(room)")
+        var fullLeaf = ContiguousArray<Int>()
+        fullLeaf.reserveCapacity(33)
+        #expect((32...max(35, fullLeaf.capacity)).contains(room), "\(room)")
     }
 
     @Test("without a copy nothing is copied at all")
