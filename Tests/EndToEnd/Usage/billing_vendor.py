@@ -23,7 +23,7 @@ class Charge:
 
 
 class BillingVendor(ThreadingHTTPServer):
-    """Two providers serve each model. A prompt starts with its burst and its seed."""
+    """Two providers serve each model. A prompt starts with its burst, its seed and its intent."""
 
     request_queue_size = 256
 
@@ -41,6 +41,8 @@ class BillingVendor(ThreadingHTTPServer):
         self.running = set()
         # The streams whose first chunk has reached a client that stays. The vendor generates no more of the others.
         self.followed = set()
+        # The calls with the intent "hold" wait for this.
+        self.released = threading.Event()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     @property
@@ -67,7 +69,7 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         prompt = request["messages"][-1]["content"]
-        self.burst, seed = prompt.split()[:2]
+        self.burst, seed, self.intent = prompt.split()[:3]
         with self.server.lock:
             self.server.attempts[self.burst, seed] += 1
             attempt = f"{seed}-{self.server.attempts[self.burst, seed]}"
@@ -90,6 +92,8 @@ class Handler(BaseHTTPRequestHandler):
             self.begin("application/json", length=999)
             self.wfile.write(b'{"choices')
             return
+        if self.intent == "hold":
+            self.server.released.wait()
         is_stream = request.get("stream")
         if is_stream:
             self.begin("text/event-stream")

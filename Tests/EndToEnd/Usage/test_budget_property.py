@@ -7,6 +7,7 @@ import json
 import os
 import random
 import re
+import signal
 import string
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -19,7 +20,7 @@ from harness import NODES, eventually, free_port_range, running_cluster, unique
 
 SEEDS = range(12 if os.environ["TEST_ALL"] == "yes" else 2)
 # The last test spends what the others leave of this.
-CLUSTER_BUDGET = 8 * len(SEEDS)
+CLUSTER_BUDGET = 9 * len(SEEDS)
 CALLS_AT_ONCE = 48
 MOST_WAVES = 100
 
@@ -169,6 +170,80 @@ def test_a_task_s_budget_holds(alice, seed):
         return alice.api("GET", f"/tasks/{task}")["execution_metadata"]["cost_usd"]
 
     eventually(lambda: task_cost() >= cost(rows) - 0.001, "the task to have the cost of all attempts")
+
+
+class Chat:
+    """The turns of a conversation token. Its visitor and its worker use node1, which is never killed."""
+
+    def __init__(self, creator, worker, **limits):
+        self.worker = worker
+        self.name = unique("agent")
+        creator.api("POST", "/agents", {"name": self.name, "queue": self.name, "conversation": True})
+        body = {"agent": self.name, "key": "visitor", "messages_per_minute": 100, "queued_turns": 100, **limits}
+        self.visitor = creator.with_token(creator.api("POST", "/auth/conversation-tokens", body)["token"])
+
+    def next_lease(self):
+        """None once the token is spent."""
+        path = f"/api/v1/agents/{self.name}/conversations/visitor/messages"
+        reply = self.visitor.send("POST", path, {"value": "explain"})
+        if reply.status == 429:
+            return None
+        reply.require_success("the message")
+        claim = {"queues": [self.name], "worker": "w", "lease_seconds": 600, "protocol": 2, "conversations": True}
+        reply = eventually(lambda: self.worker.send("POST", "/api/v1/work/claim", claim).json, "a turn")
+        catch_up(self.worker.cluster)
+        return reply["jobs"][0]["lease"]
+
+    def stop(self):
+        self.visitor.send("POST", "/api/v1/chat/stop").require_success("stop")
+
+    def lose(self, lease):
+        self.worker.send("POST", "/api/v1/work/complete", {"lease": lease, "error": {"message": "x", "retry": False}})
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("holder", ["token", "key"])
+def test_a_budget_holds_through_stops_lost_leases_and_node_kills(cluster, alice, key, holder, seed):
+    draw = random.Random(f"interruptions {holder} {seed}")
+    budget = round(draw.uniform(0.15, 0.25), 2)
+    if holder == "key":
+        key.limit(daily_usd=budget)
+    chat = Chat(key, alice, budget_usd=budget if holder == "token" else 100)
+    vendor, burst = cluster.vendor, unique("burst")
+    vendor.released.clear()
+    events = [draw.choice(["stop", "lose"]), "kill"] + draw.choices(["stop", "lose"], k=40)
+    with ThreadPoolExecutor(len(events)) as pool:
+        try:
+            for event in events:
+                if not (lease := chat.next_lease()):
+                    break
+                node = draw.choice(NODES[1:])
+                calls = len(vendor.bill(burst))
+                arguments = f"{MODELS[1]}-1", f"{burst} {new_seed(draw)} hold", {"X-Amas-Timeout": "4"}, node
+                call = pool.submit(key.with_token(lease).chat, *arguments, max_tokens=1500)
+                eventually(lambda call=call, calls=calls: call.done() or len(vendor.bill(burst)) > calls, "the call")
+                if call.done() and call.result().status == 429:
+                    break
+                if event == "kill":
+                    # A key's budget may miss the last 100 ms before a crash.
+                    time.sleep(0.3)
+                    cluster.stop(node, signal.SIGKILL)
+                    cluster.up()
+                if event == "lose":
+                    chat.lose(lease)
+                else:
+                    chat.stop()
+            else:
+                pytest.fail("the budget has refused no call")
+        finally:
+            vendor.released.set()
+    eventually(lambda: not vendor.running, "the vendor's last call")
+    charges = [charge.dollars for charge in vendor.bill(burst).values()]
+    assert len(charges) >= 3
+    if holder == "token":
+        assert sum(charges) <= budget + max(charges)
+    else:
+        assert_within(budget, charges)
 
 
 def test_a_failed_attempt_is_added_to_its_task_once(alice):

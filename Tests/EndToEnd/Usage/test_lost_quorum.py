@@ -87,6 +87,38 @@ def test_a_dead_node_s_share_is_kept_until_it_has_reported_its_interrupted_calls
     assert served <= 5
 
 
+def test_a_key_pays_once_for_the_call_of_a_node_that_stays_down(cluster, key):
+    providers = cluster.providers
+    providers.released.clear()
+    key.limit(daily_usd=1000 * COST)
+    dead, other = sorted(set(NODES) - {cluster.leader()})
+
+    def running_accounts():
+        text = cluster.send("GET", "/metrics", url=cluster.node_url(other)).text
+        return float(re.search(r'^amas_state_rows\{\w+="running_spending"\} (\S+)', text, re.M)[1])
+
+    def spent():
+        reply = key.send("GET", "/api/v1/usage/limits", node=other)
+        return reply.status == 200 and reply.json["limits"][0]["spent_today_usd"]
+
+    eventually(lambda: not running_accounts(), "the reports of earlier tests")
+    try:
+        with ThreadPoolExecutor() as pool:
+            try:
+                pool.submit(key.chat, text="hold", headers={"X-Amas-Timeout": "5"}, node=dead, max_tokens=3000)
+                eventually(running_accounts, "the report of the running call")
+                cluster.stop(dead, signal.SIGKILL)
+            finally:
+                providers.released.set()
+        charged = eventually(spent, "the charge")
+        assert charged == pytest.approx(3 * COST, rel=0.01)
+    finally:
+        cluster.up()
+    eventually(lambda: not running_accounts(), "the node's own report")
+    catch_up(cluster)
+    assert spent() == charged
+
+
 @pytest.mark.parametrize("final_signal", [None, signal.SIGKILL, signal.SIGTERM])
 def test_calls_that_end_without_a_quorum_are_added_to_their_task_once(cluster, alice, final_signal):
     name = unique("agent")

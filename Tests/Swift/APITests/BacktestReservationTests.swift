@@ -5,7 +5,7 @@ import Testing
 
 @Suite("The budget reservations of a backtest")
 struct BacktestReservationTests {
-    @Test("a node that dies during a long model call holds up the other runs for at most 20 s")
+    @Test("a reservation lasts until its request times out, even if its node dies")
     func lifetime() async throws {
         let cluster = TestCluster()
         cluster.raiseVersion()
@@ -21,12 +21,12 @@ struct BacktestReservationTests {
         let key = try #require(TaskKey(tenant: "default", id: "t"))
         let reserver = BudgetReserver(cluster: cluster, key: key, holder: StepHolder(), backtest: place)
 
-        // Only the proposed lifetime matters, so the run needs no lease. `LeaseTests` has the expiry.
+        // Only the proposed lifetime matters, so the run needs no lease. `LastingReservationTests` has the expiry.
         _ = try? await reserver.reserve(oneOf: [], for: .seconds(600))
         guard case .budgetReserved(let reservation)? = cluster.proposals.last else {
             Issue.record("no reservation was proposed")
             return
         }
-        #expect(reservation.timeoutMilliseconds <= 20_000)
+        #expect(reservation.timeoutMilliseconds >= 600_000)
     }
 }

@@ -8,9 +8,7 @@ import Testing
 
 extension Cluster {
     /// Returns 0 if it is rejected.
-    fileprivate mutating func createToken(_ change: (inout ConversationTokenCreated) -> Void = { _ in }) throws
-        -> UInt64
-    {
+    mutating func createToken(_ change: (inout ConversationTokenCreated) -> Void = { _ in }) throws -> UInt64 {
         var command = ConversationTokenCreated()
         command.seconds = 600
         command.spec.name = .chat()

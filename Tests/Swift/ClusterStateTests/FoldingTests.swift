@@ -256,6 +256,27 @@ struct FoldingTests {
         #expect(!cluster.state.mayLease(for: "alice"))
     }
 
+    @Test("far above the disk budget a user only continues tasks, and at twice the budget not even that")
+    mutating func upperBound() throws {
+        cluster = try Cluster.withConversations(version: ClusterState.userBoundsSince)
+        cluster.payloads = MemoryPayloads()
+        let waiting = try start("a")
+        try cluster.submitToWorkers("backlog") { $0.createdBy = "alice" }
+        try store(20, of: 3_000, by: waiting)
+        try suspend(waiting)
+        try cluster.foldAll()
+        let held = cluster.state.foldedBytes(of: "alice")
+        func claim(withLimit bytes: UInt64) throws -> String? {
+            try limit { $0.historyLimitBytes = bytes }
+            return try cluster.claim { $0.isProtocolTwo = true }?.taskID
+        }
+        #expect(try claim(withLimit: held * 2 / 3) == nil)
+        try cluster.request(.sending("hello", on: "next", to: "a"))
+        try cluster.unfoldAll()
+        #expect(try claim(withLimit: held / 3) == nil)
+        #expect(try claim(withLimit: held * 2 / 3) == "a")
+    }
+
     @Test("a user who overfills the disk budget does not brake one who holds much less")
     mutating func overfilledBudget() throws {
         try limit { $0.historyLimitBytes = 200_000 }

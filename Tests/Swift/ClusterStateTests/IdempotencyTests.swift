@@ -103,6 +103,19 @@ struct IdempotencyTests {
         #expect(cluster.idempotencyKeys == 2)
     }
 
+    @Test("one user's keys leave a reserve for the next user")
+    func reserve() throws {
+        var settings = Settings()
+        settings.idempotencyLimit = 4
+        var cluster = try Cluster(nodes: 1, settings: settings, version: ClusterState.userBoundsSince)
+        let accepted = try ["alice", "bob", "cem"].map { user in
+            try (0..<10).count {
+                try submit("\(user)\($0)", idempotency("\($0)", principal: user), to: &cluster).rejection == nil
+            }
+        }
+        #expect(accepted == [4, 2, 1])
+    }
+
     @Test("execute and cancel take keys too")
     func otherRoutes() throws {
         var cluster = try Cluster(nodes: 1)

@@ -1,9 +1,10 @@
-import ClusterState
 import FoundationEssentials
 import Raft
 import SwiftProtobuf
 import TestSupport
 import Testing
+
+@testable import ClusterState
 
 @Suite("Which worker gets a step, and for how long")
 struct LeaseTests {

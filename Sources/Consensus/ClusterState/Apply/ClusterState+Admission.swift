@@ -27,8 +27,10 @@ extension ClusterState {
     }
 
     /// Slots bound the reservations of nodes, and this those of workers. A user with few leases always gets another.
-    public func mayLease(for user: String) -> Bool {
-        brakeAllowsLease(for: user) && (!areLeasesLimited || load(of: user).reservedBytes <= resultsPart / 10)
+    /// - Parameter dueAt: that of the job. The default asks for one that runs first.
+    public func mayLease(for user: String, dueAt: UInt64 = 0) -> Bool {
+        brakeAllowsLease(for: user, runsFirst: dueAt <= UInt64(limits.ancestors) + 1)
+            && (!areLeasesLimited || load(of: user).reservedBytes <= resultsPart / 10)
     }
 
     var areLeasesLimited: Bool {
@@ -76,8 +78,15 @@ extension ClusterState {
     /// Over their share, a user's children and their parents run before the user's other steps, deepest first, because
     /// starting further parents would only take more room. Nil for a step that keeps its place.
     func depthFirstDueTime(of record: TaskRecord, for user: String) -> UInt64? {
-        guard foldsHistories, record.hasLineage || record.children > 0, exceedsShare(user) || exceedsHistoryShare(user)
-        else { return nil }
+        guard foldsHistories else { return nil }
+        if record.hasLineage || record.children > 0 {
+            guard exceedsShare(user) || exceedsHistoryShare(user) else { return nil }
+        } else {
+            // Only the end of a task that has a history frees the disk.
+            guard machineVersion >= Self.userBoundsSince, record.foldedBytes + record.historyBytes > 0,
+                exceedsHistoryShare(user)
+            else { return nil }
+        }
         return UInt64(clamping: limits.ancestors - record.lineage.ancestors.count) + 1
     }
 

@@ -13,6 +13,7 @@ public struct RemainingBudget: Sendable {
 /// Model calls that a task and its descendants make in parallel, through any nodes, share one budget (`design/state.md` 34).
 extension ClusterState {
     mutating func apply(_ command: BudgetReserved) -> Outcome {
+        if extendReservation(command) { return .done(count: 1) }
         if let replay = leasedReplay(of: command.holder), replay.job.hasBacktest {
             return reserve(command, forRun: replay)
         }
@@ -22,7 +23,11 @@ extension ClusterState {
         let job = record.jobs.firstIndex { $0.step == command.holder.step }
         var reservations = job.map { record.jobs[$0].lease.reservations } ?? record.reservations
         let isKnown = reservations.contains { $0.id == command.id }
-        let outcome = reserve(command, among: &reservations, within: remainingBudget(of: key))
+        var payer = ReservationRecord()
+        payer.tenant = key.tenant
+        payer.taskIds = ([key] + record.ancestors(of: key)).map(\.id)
+        payer.token = record.conversationToken
+        let outcome = reserve(command, among: &reservations, within: remainingBudget(of: key), for: payer)
         if case .rejected = outcome { return outcome }
         if isKnown, machineVersion < Self.budgetSharesSince || command.microUsd != 0 { return outcome }
         if let job { record.jobs[job].lease.reservations = reservations } else { record.reservations = reservations }
@@ -39,9 +44,11 @@ extension ClusterState {
         return outcome
     }
 
-    /// Adds the reservation to those of its lease, or extends it.
-    func reserve(
-        _ command: BudgetReserved, among reservations: inout [BudgetReservation], within budget: RemainingBudget?
+    /// Adds or extends a reservation.
+    /// - Parameter reservations: those that the lease has from before version 14. Later ones are rows of their own.
+    mutating func reserve(
+        _ command: BudgetReserved, among reservations: inout [BudgetReservation], within budget: RemainingBudget?,
+        for payer: ReservationRecord
     ) -> Outcome {
         guard command.id != 0, let session = entry.session else { return .rejected(.invalid(field: "id")) }
         let expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
@@ -50,6 +57,8 @@ extension ClusterState {
             reservations[known].expiresAt = expiresAt
             return .done(count: 1)
         }
+        // This is an extension that has arrived after the booking.
+        if keepsReservations, command.microUsd == 0, command.worstCaseMicroUsd == 0 { return .done(count: 1) }
         guard let budget, command.microUsd <= budget.left else { return .done(count: 0) }
         reservations.removeAll { !isCurrent($0) }
         var reservation = BudgetReservation()
@@ -61,8 +70,14 @@ extension ClusterState {
         guard reservation.microUsd <= budget.unreserved, reservations.count < limits.reservationsPerLease else {
             return .rejected(.stale)
         }
-        reservations.append(reservation)
-        return .done(count: 1)
+        guard keepsReservations else {
+            reservations.append(reservation)
+            return .done(count: 1)
+        }
+        // A hedge has no estimate of its own.
+        let estimate = command.microUsd > 0 ? command.microUsd : reservation.microUsd
+        reservation.expiresAt = max(1, expiresAt)
+        return addReservation(reservation, estimate: estimate, for: payer) ? .done(count: 1) : .rejected(.stale)
     }
 
     /// The smallest budget of the task and its ancestors; nil without any.
@@ -77,17 +92,17 @@ extension ClusterState {
             let callers = ([scope.key] + indexes.waits.reserving.tasks(under: scope.key)).compactMap {
                 tables.tasks[$0]
             }
-            let reserved = callers.reduce(UInt64(0)) { $0.addingSaturated(reservedBudget(of: $1)) }
+            let held = callers.reduce(reserved(of: .task(scope.key))) { $0.addingSaturated(reservedBudget(of: $1)) }
             remaining.left = min(remaining.left, scope.left)
-            remaining.unreserved = min(remaining.unreserved, scope.left - min(scope.left, reserved))
+            remaining.unreserved = min(remaining.unreserved, scope.left - min(scope.left, held))
             if tables.tasks[scope.key] != nil { remaining.owner = scope.key }
         }
         limit(&remaining, toTokenOf: key)
         return remaining
     }
 
-    /// What the running model calls of a task have reserved, in micro-dollars.
-    public func reservedBudget(of record: TaskRecord) -> UInt64 { reservedBudget(in: record.allReservations) }
+    /// What the running model calls of a task have reserved before version 14, in micro-dollars.
+    func reservedBudget(of record: TaskRecord) -> UInt64 { reservedBudget(in: record.allReservations) }
 
     func reservedBudget(in reservations: some Sequence<BudgetReservation>) -> UInt64 {
         reservations.filter(isCurrent).reduce(0) { $0.addingSaturated($1.microUsd) }

@@ -245,16 +245,21 @@ extension ClusterState {
     mutating func apply(_ command: UsageReported) -> Outcome {
         guard let key = TaskKey(tenant: entry.tenant, id: command.taskID) else { return .rejected(.unknownTask) }
         guard isBounded(command.usage) else { return .rejected(.invalid(field: "usage")) }
-        if command.hasBacktest { return book(command, onRun: command.backtest) }
+        if command.hasBacktest {
+            return book(command, onRun: command.backtest, ended: endReservation(bookedBy: command))
+        }
         let cost = command.usage.costMicroUsd
         guard var record = tables.tasks[key] else {
             let rejection = absence(of: key)
             if case .evicted = rejection {
                 count { $0.lateCostMicroUsd = $0.lateCostMicroUsd.addingSaturated(cost) }
             }
-            return .rejected(rejection)
+            guard let ended = endReservation(bookedBy: command) else { return .rejected(rejection) }
+            book(cost, onBudgetsOf: ended)
+            return .done(count: 1)
         }
         guard command.step < spec(of: key).steps.count else { return .rejected(.unknownStep) }
+        _ = endReservation(bookedBy: command)
         if command.reservation != 0, let job = record.jobs.firstIndex(where: { $0.step == command.step && $0.hasLease })
         {
             record.jobs[job].lease.reservations.removeAll { $0.id == command.reservation }

@@ -79,7 +79,12 @@ extension ClusterState {
 
     /// A full table lets go of its oldest key if that has expired; a younger one was promised its time.
     mutating func makeRoom(for slot: IdempotencySlot?) -> Rejection? {
-        guard slot != nil, UInt64(tables.idempotency.count) >= settings.idempotencyLimit else { return nil }
+        guard let slot, UInt64(tables.idempotency.count) >= settings.idempotencyLimit else { return nil }
+        if machineVersion >= Self.userBoundsSince {
+            let own = indexes.idempotencyCounts[slot.key.idempotencyOwner] ?? 0
+            let limit = SharedLimit(Int(settings.idempotencyLimit))
+            if limit.admits(total: tables.idempotency.count, own: own) { return nil }
+        }
         guard let oldest = indexes.timers.idempotencyExpiries.first, oldest.time <= position.now else {
             return .idempotencyTableFull(retryAfterSeconds: limits.idempotencyRetrySeconds)
         }
@@ -105,5 +110,16 @@ extension ClusterState {
     mutating func removeIdempotency(_ key: BytesKey) {
         guard let row = tables.idempotency.remove(key, &entry.changes) else { return }
         indexes.idempotencyChanged(key, from: row.record, to: nil)
+    }
+}
+
+extension BytesKey {
+    /// The start of an idempotency key's row, which names its tenant and its principal.
+    var idempotencyOwner: BytesKey {
+        var end = 0
+        for _ in ["tenant", "principal"] where end + 2 <= bytes.count {
+            end = min(bytes.count, end + 2 + (Int(bytes[end]) << 8 | Int(bytes[end + 1])))
+        }
+        return BytesKey([], prefix: Array(bytes[..<end]))
     }
 }

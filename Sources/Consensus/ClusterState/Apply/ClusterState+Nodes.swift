@@ -26,6 +26,7 @@ extension ClusterState {
         record.httpAddress = command.httpAddress
         record.softwareVersion = command.softwareVersion
         if let known, known.hasBookings { record.bookings = known.bookings }
+        if let known, known.hasSpendingReport { record.spendingReport = known.spendingReport }
         put(record, of: id, announce: known?.bootID != command.bootID || known?.status != .available)
         passProbesOn()
         openSession(boot)

@@ -7,9 +7,13 @@ extension ClusterState {
         guard command.spending.allSatisfy({ $0.principal.utf8.count <= limits.principalBytes }) else {
             return .rejected(.invalid(field: "spending.principal"))
         }
-        guard isNews(command.number) else { return .done(count: 0) }
+        guard command.running.count <= limits.spendingPerCommand,
+            command.running.allSatisfy({ max($0.account.utf8.count, $0.principal.utf8.count) <= limits.principalBytes })
+        else { return .rejected(.invalid(field: "running")) }
+        guard isNews(command.number), !command.hasID || isNews(command.id) else { return .done(count: 0) }
+        if let node = entry.session?.node { for running in command.running { replace(running, of: node) } }
         let day = WallDay(containing: clock.latest)
-        for spending in command.spending { add(spending, on: day) }
+        for spending in command.spending { add(spending, ofTenant: entry.tenant, on: day) }
         return .done(count: UInt64(command.spending.count))
     }
 
@@ -56,8 +60,19 @@ extension ClusterState {
         return true
     }
 
-    private mutating func add(_ spending: Spending, on day: WallDay) {
-        let key = BytesKey([entry.tenant.utf8, spending.principal.utf8])
+    /// Whether no session of the node has brought this report before.
+    private mutating func isNews(_ id: BookingID) -> Bool {
+        guard let key = entry.session.map({ NumberKey($0.node.rawValue) }), var node = tables.nodes[key] else {
+            return true
+        }
+        guard node.spendingReport < id else { return false }
+        node.spendingReport = id
+        tables.nodes.put(node, at: key, &entry.changes)
+        return true
+    }
+
+    mutating func add(_ spending: Spending, ofTenant tenant: String, on day: WallDay) {
+        let key = BytesKey([tenant.utf8, spending.principal.utf8])
         var record = SpendingRecord()
         record.day = day.rawValue
         record.microUsd = spending.microUsd
@@ -86,4 +101,9 @@ extension ClusterState {
         indexes.spendingChanged(key, from: known, to: record)
         tables.spending.put(record, at: key, &entry.changes)
     }
+}
+
+extension SpendingReported {
+    /// The module's name cannot qualify `Spending`, because it is also the name of a type.
+    public typealias Row = Spending
 }

@@ -70,6 +70,10 @@ extension ClusterState {
             let expired = tables.replays[key]
             removeReplay(key)
             if let expired, expired.job.hasBacktest, expired.outcomeCode == .undecided { expireRun(expired) }
+        case .reservationExpiry(let key):
+            expireReservation(key)
+        case .runningSpendingExpiry(let key):
+            expireRunningSpending(key)
         case .credentialExpiry(let key):
             removeCredential(key)
         case .documentExpiry(let key):

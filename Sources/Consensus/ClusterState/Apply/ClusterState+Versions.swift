@@ -142,6 +142,10 @@ extension ClusterState {
     public static let independentBatchCommandsSince: UInt32 = 14
     /// A child's idempotency keys are derived from the call that has started it.
     public static let derivedChildKeysSince: UInt32 = 14
+    /// A reservation outlasts its lease, the calls of a dead node are charged, and a spending report counts once across boots.
+    public static let lastingReservationsSince: UInt32 = 14
+    /// Idempotency keys have a reserve for other users, and a user's histories have an upper bound.
+    public static let userBoundsSince: UInt32 = 14
 
     // MARK: Active features
 

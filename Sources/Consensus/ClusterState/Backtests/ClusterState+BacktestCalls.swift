@@ -23,23 +23,28 @@ extension ClusterState {
     mutating func reserve(_ command: BudgetReserved, forRun replay: ReplayRecord) -> Outcome {
         var replay = replay
         let budget = remainingBudget(ofBacktest: replay.job.backtest.backtest)
-        let outcome = reserve(command, among: &replay.job.lease.reservations, within: budget)
+        var payer = ReservationRecord()
+        payer.tenant = entry.tenant
+        payer.backtest = replay.job.backtest.backtest
+        payer.replay = replay.job.dueAt
+        let outcome = reserve(command, among: &replay.job.lease.reservations, within: budget, for: payer)
         if case .rejected = outcome { return outcome }
         if outcome == .done(count: 0) { replay.job.lease.isOverBudget = true }
         putReplay(replay)
         return outcome
     }
 
-    mutating func book(_ command: UsageReported, onRun place: BacktestPlace) -> Outcome {
+    mutating func book(_ command: UsageReported, onRun place: BacktestPlace, ended: ReservationRecord?) -> Outcome {
         let number = Int(place.run)
         guard var backtest = ownBacktest(place.backtest), number < backtest.runs.count else { return .done(count: 0) }
         let cost = command.usage.costMicroUsd
         backtest.spentMicroUsd = backtest.spentMicroUsd.addingSaturated(cost)
         backtest.runs[number].spentMicroUsd = backtest.runs[number].spentMicroUsd.addingSaturated(cost)
         if var replay = replay(backtest.runs[number].replay), replay.job.backtest == place,
-            let held = replay.job.lease.reservations.firstIndex(where: { $0.id == command.reservation })
+            ended?.replay == replay.job.dueAt
+                || replay.job.lease.reservations.contains(where: { $0.id == command.reservation })
         {
-            replay.job.lease.reservations.remove(at: held)
+            replay.job.lease.reservations.removeAll { $0.id == command.reservation }
             replay.madePaidCalls = true
             putReplay(replay)
             var call = ModelTotals()
@@ -57,7 +62,8 @@ extension ClusterState {
         guard let backtest = backtest(id), backtest.isRunning else { return nil }
         var remaining = RemainingBudget(left: backtest.leftMicroUSD, owner: TaskKey(beforeTasksOf: backtest.tenant))
         let leases = backtest.openRuns.compactMap { replay(backtest.runs[Int($0)].replay)?.job.lease }
-        remaining.unreserved = remaining.left.subtractingSaturated(reservedBudget(in: leases.flatMap(\.reservations)))
+        remaining.unreserved = remaining.left.subtractingSaturated(reserved(of: .backtest(id)))
+            .subtractingSaturated(reservedBudget(in: leases.flatMap(\.reservations)))
         return remaining
     }
 }

@@ -27,8 +27,7 @@ extension Command.OneOf_Body {
         case .membersFounded, .memberAdded, .membersRemoved, .memberReplaced, .memberReincarnated, .nodeDrainRequested:
             Version.membersSince
         case .resultChunk: Version.payloadsBesideSince
-        case .breakerOpened, .probeEnded, .providerSwitched, .keyLimited, .keyDisabled, .spendingReported:
-            Version.providersSince
+        case .breakerOpened, .probeEnded, .providerSwitched, .keyLimited, .keyDisabled: Version.providersSince
         case .taskParked, .deadLetterPurged: Version.waitingSince
         case .effectIntended, .effectDone: Version.effectsSince
         case .agentRemoved: Version.agentsSince
@@ -95,7 +94,12 @@ extension Command.OneOf_Body {
             max(
                 needs(Version.workersSince, if: command.isCurrent),
                 needs(Version.journalSince, if: command.reservation != 0),
-                needs(Version.backtestsSince, if: command.hasBacktest))
+                needs(Version.backtestsSince, if: command.hasBacktest),
+                needs(Version.lastingReservationsSince, if: command.continuingReservation != 0))
+        case .spendingReported(let command):
+            max(
+                Version.providersSince,
+                needs(Version.lastingReservationsSince, if: command.hasID || !command.running.isEmpty))
         case .heldTasksDecided(let command):
             max(Version.teamsSince, needs(Version.assigneesSince, if: command.acceptsCallbacks))
         case .feedbackGiven(let command):

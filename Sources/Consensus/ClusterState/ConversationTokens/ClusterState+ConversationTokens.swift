@@ -120,10 +120,14 @@ extension ClusterState {
     // MARK: The budget
 
     mutating func chargeToken(from old: TaskRecord, to new: TaskRecord) {
-        guard new.costMicroUsd > old.costMicroUsd,
-            var token = tables.conversationTokens[NumberKey(new.conversationToken)]
-        else { return }
-        token.spentMicroUsd = token.spentMicroUsd.addingSaturated(new.costMicroUsd - old.costMicroUsd)
+        guard new.costMicroUsd > old.costMicroUsd else { return }
+        changeSpending(ofToken: new.conversationToken) { $0.addingSaturated(new.costMicroUsd - old.costMicroUsd) }
+    }
+
+    /// Does nothing if the token's row is gone.
+    mutating func changeSpending(ofToken id: UInt64, _ change: (UInt64) -> UInt64) {
+        guard var token = tables.conversationTokens[NumberKey(id)] else { return }
+        token.spentMicroUsd = change(token.spentMicroUsd)
         putToken(token)
     }
 
@@ -132,8 +136,8 @@ extension ClusterState {
             return
         }
         let callers = indexes.waits.tokenReserving.tasks(under: id).compactMap { tables.tasks[$0] }
-        let reserved = callers.reduce(UInt64(0)) { $0.addingSaturated(reservedBudget(of: $1)) }
+        let held = callers.reduce(reserved(of: .token(id))) { $0.addingSaturated(reservedBudget(of: $1)) }
         budget.left = min(budget.left, token.budgetLeft)
-        budget.unreserved = min(budget.unreserved, token.budgetLeft - min(token.budgetLeft, reserved))
+        budget.unreserved = min(budget.unreserved, token.budgetLeft - min(token.budgetLeft, held))
     }
 }

@@ -20,7 +20,7 @@ extension ClusterState {
         return foldedBytes - excessOfUsers(holdingMoreThan: 4 * own) + own > historyLimitBytes
     }
 
-    /// The brake only slows a user, so some can pass the limit. What they hold beyond 90 % of it does not count against
+    /// The brake stops a user only well above the limit. What they hold beyond 90 % of it does not count against
     /// the users who hold much less.
     private func excessOfUsers(holdingMoreThan threshold: UInt64) -> UInt64 {
         var sum: UInt64 = 0
@@ -51,11 +51,17 @@ extension ClusterState {
 
     var isBrakePossible: Bool { foldsHistories && (isAdmissionTight || isHistoryBudgetTight) }
 
-    /// Folding frees memory by itself. Only a task that finishes frees the disk, so one step may always run.
-    func brakeAllowsLease(for user: String) -> Bool {
+    /// Folding frees memory by itself. Only a task that finishes frees the disk, so one step may run.
+    /// - Parameter runsFirst: whether the job continues a task or belongs to a child, as `depthFirstDueTime` marks it.
+    func brakeAllowsLease(for user: String, runsFirst: Bool) -> Bool {
         guard isBrakePossible else { return true }
         // A compensation that waited for the brake could miss its grace period.
         if (indexes.folds.compensationsByUser[UserKey(user)] ?? 0) > 0 { return true }
+        if machineVersion >= Self.userBoundsSince, isHistoryBudgetTight {
+            let held = foldedBytes(of: user) + UInt64(indexes.folds.activeBytesByUser[UserKey(user)] ?? 0)
+            // Between the two bounds, the tasks that have begun can still finish.
+            if held > (runsFirst ? 2 * historyLimitBytes : historyLimitBytes + historyLimitBytes / 4) { return false }
+        }
         // A parent may keep its lease while it waits for its child.
         let isRunning = (indexes.userLoads[UserKey(user)]?.runningWithoutChildren ?? 0) > 0
         return !outrunsFolding(user) && !(isRunning && exceedsHistoryShare(user))

@@ -2387,6 +2387,9 @@ public nonisolated struct UsageReported: Sendable {
 
   public var milliseconds: UInt64 = 0
 
+  /// The cost is an estimate for a call that continues under this reservation (since 14).
+  public var continuingReservation: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2449,7 +2452,13 @@ public nonisolated struct PendingSpendingList: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// What no report has yet. Before version 14 it includes the reports.
   public var tenants: [PendingSpendingList.Tenant] = []
+
+  /// The reports that the log may lack, the oldest first.
+  public var reports: [PendingSpendingList.Report] = []
+
+  public var bootID: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2465,6 +2474,29 @@ public nonisolated struct PendingSpendingList: Sendable {
     public var unknownFields = SwiftProtobuf.UnknownStorage()
 
     public init() {}
+  }
+
+  public nonisolated struct Report: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    public var tenant: String = String()
+
+    public var command: SpendingReported {
+      get {_command ?? SpendingReported()}
+      set {_command = newValue}
+    }
+    /// Returns true if `command` has been explicitly set.
+    public var hasCommand: Bool {self._command != nil}
+    /// Clears the value of `command`. Subsequent reads from it will return its default value.
+    public mutating func clearCommand() {self._command = nil}
+
+    public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    public init() {}
+
+    fileprivate var _command: SpendingReported? = nil
   }
 
   public init() {}
@@ -2767,6 +2799,42 @@ public nonisolated struct SpendingReported: Sendable {
   /// Ascends with the reports of a session. One that does not was sent again, by a node that never learned its outcome, and adds
   /// nothing. 0: has none.
   public var number: UInt64 = 0
+
+  /// Ascends with the reports of a node, across its sessions and boots, and has the same effect (since 14).
+  public var id: BookingID {
+    get {_id ?? BookingID()}
+    set {_id = newValue}
+  }
+  /// Returns true if `id` has been explicitly set.
+  public var hasID: Bool {self._id != nil}
+  /// Clears the value of `id`. Subsequent reads from it will return its default value.
+  public mutating func clearID() {self._id = nil}
+
+  public var running: [RunningSpending] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _id: BookingID? = nil
+}
+
+/// The expected cost of the calls that a node is making for an account (since 14).
+public nonisolated struct RunningSpending: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Unlike the principal, it does not change with the month.
+  public var account: String = String()
+
+  public var principal: String = String()
+
+  public var bootID: UInt64 = 0
+
+  public var microUsd: UInt64 = 0
+
+  public var timeoutMilliseconds: UInt32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6822,7 +6890,7 @@ nonisolated extension DeadLetterPurged: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UsageReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0\u{3}is_current\0\u{1}reservation\0\u{2}N\u{5}backtest\0\u{1}milliseconds\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0\u{3}is_current\0\u{1}reservation\0\u{3}continuing_reservation\0\u{2}M\u{5}backtest\0\u{1}milliseconds\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6836,6 +6904,7 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 4: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isCurrent) }()
       case 6: try { try decoder.decodeSingularFixed64Field(value: &self.reservation) }()
+      case 7: try { try decoder.decodeSingularFixed64Field(value: &self.continuingReservation) }()
       case 340: try { try decoder.decodeSingularMessageField(value: &self._backtest) }()
       case 341: try { try decoder.decodeSingularUInt64Field(value: &self.milliseconds) }()
       default: break
@@ -6866,6 +6935,9 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.reservation != 0 {
       try visitor.visitSingularFixed64Field(value: self.reservation, fieldNumber: 6)
     }
+    if self.continuingReservation != 0 {
+      try visitor.visitSingularFixed64Field(value: self.continuingReservation, fieldNumber: 7)
+    }
     try { if let v = self._backtest {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 340)
     } }()
@@ -6885,6 +6957,7 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.reservation != rhs.reservation {return false}
     if lhs._backtest != rhs._backtest {return false}
     if lhs.milliseconds != rhs.milliseconds {return false}
+    if lhs.continuingReservation != rhs.continuingReservation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7008,7 +7081,7 @@ nonisolated extension PendingCostList: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension PendingSpendingList: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".PendingSpendingList"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenants\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenants\0\u{1}reports\0\u{3}boot_id\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7017,6 +7090,8 @@ nonisolated extension PendingSpendingList: SwiftProtobuf.Message, SwiftProtobuf.
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.tenants) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.reports) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.bootID) }()
       default: break
       }
     }
@@ -7026,12 +7101,20 @@ nonisolated extension PendingSpendingList: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.tenants.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.tenants, fieldNumber: 1)
     }
+    if !self.reports.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reports, fieldNumber: 2)
+    }
+    if self.bootID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.bootID, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: PendingSpendingList, rhs: PendingSpendingList) -> Bool {
     if lhs.tenants != rhs.tenants {return false}
+    if lhs.reports != rhs.reports {return false}
+    if lhs.bootID != rhs.bootID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7068,6 +7151,46 @@ nonisolated extension PendingSpendingList.Tenant: SwiftProtobuf.Message, SwiftPr
   public static func areEqual(lhs: PendingSpendingList.Tenant, rhs: PendingSpendingList.Tenant) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.spending != rhs.spending {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension PendingSpendingList.Report: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = PendingSpendingList.protoMessageName + ".Report"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{1}command\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._command) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 1)
+    }
+    try { if let v = self._command {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: PendingSpendingList.Report, rhs: PendingSpendingList.Report) -> Bool {
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs._command != rhs._command {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7708,7 +7831,7 @@ nonisolated extension KeyDisabled: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension SpendingReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".SpendingReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spending\0\u{1}number\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spending\0\u{1}number\0\u{1}id\0\u{1}running\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7718,17 +7841,29 @@ nonisolated extension SpendingReported: SwiftProtobuf.Message, SwiftProtobuf._Me
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.spending) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._id) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.running) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.spending.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.spending, fieldNumber: 1)
     }
     if self.number != 0 {
       try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 2)
+    }
+    try { if let v = self._id {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.running.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.running, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7737,6 +7872,59 @@ nonisolated extension SpendingReported: SwiftProtobuf.Message, SwiftProtobuf._Me
   public static func areEqual(lhs: SpendingReported, rhs: SpendingReported) -> Bool {
     if lhs.spending != rhs.spending {return false}
     if lhs.number != rhs.number {return false}
+    if lhs._id != rhs._id {return false}
+    if lhs.running != rhs.running {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension RunningSpending: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RunningSpending"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}account\0\u{1}principal\0\u{3}boot_id\0\u{3}micro_usd\0\u{3}timeout_milliseconds\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.account) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.principal) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.bootID) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.microUsd) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.timeoutMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.account.isEmpty {
+      try visitor.visitSingularStringField(value: self.account, fieldNumber: 1)
+    }
+    if !self.principal.isEmpty {
+      try visitor.visitSingularStringField(value: self.principal, fieldNumber: 2)
+    }
+    if self.bootID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.bootID, fieldNumber: 3)
+    }
+    if self.microUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.microUsd, fieldNumber: 4)
+    }
+    if self.timeoutMilliseconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.timeoutMilliseconds, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: RunningSpending, rhs: RunningSpending) -> Bool {
+    if lhs.account != rhs.account {return false}
+    if lhs.principal != rhs.principal {return false}
+    if lhs.bootID != rhs.bootID {return false}
+    if lhs.microUsd != rhs.microUsd {return false}
+    if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -543,50 +543,96 @@ public nonisolated struct ClusterRecord: @unchecked Sendable {
 }
 
 /// Table 2, by node id.
-public nonisolated struct NodeRecord: Sendable {
+public nonisolated struct NodeRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var bootID: UInt64 = 0
+  public var bootID: UInt64 {
+    get {_storage._bootID}
+    set {_uniqueStorage()._bootID = newValue}
+  }
 
-  public var incarnation: UInt64 = 0
+  public var incarnation: UInt64 {
+    get {_storage._incarnation}
+    set {_uniqueStorage()._incarnation = newValue}
+  }
 
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  public var statusCode: NodeStatusCode = .unspecified
+  public var statusCode: NodeStatusCode {
+    get {_storage._statusCode}
+    set {_uniqueStorage()._statusCode = newValue}
+  }
 
-  public var slots: UInt32 = 0
+  public var slots: UInt32 {
+    get {_storage._slots}
+    set {_uniqueStorage()._slots = newValue}
+  }
 
-  public var machineVersionMax: UInt32 = 0
+  public var machineVersionMax: UInt32 {
+    get {_storage._machineVersionMax}
+    set {_uniqueStorage()._machineVersionMax = newValue}
+  }
 
-  public var peerAddress: String = String()
+  public var peerAddress: String {
+    get {_storage._peerAddress}
+    set {_uniqueStorage()._peerAddress = newValue}
+  }
 
-  public var httpAddress: String = String()
+  public var httpAddress: String {
+    get {_storage._httpAddress}
+    set {_uniqueStorage()._httpAddress = newValue}
+  }
 
-  public var softwareVersion: String = String()
+  public var softwareVersion: String {
+    get {_storage._softwareVersion}
+    set {_uniqueStorage()._softwareVersion = newValue}
+  }
 
-  public var suspensionReason: UInt32 = 0
+  public var suspensionReason: UInt32 {
+    get {_storage._suspensionReason}
+    set {_uniqueStorage()._suspensionReason = newValue}
+  }
 
-  public var changedAt: UInt64 = 0
+  public var changedAt: UInt64 {
+    get {_storage._changedAt}
+    set {_uniqueStorage()._changedAt = newValue}
+  }
 
-  public var changedWall: UInt64 = 0
+  public var changedWall: UInt64 {
+    get {_storage._changedWall}
+    set {_uniqueStorage()._changedWall = newValue}
+  }
 
   /// Kept from boot to boot (since 13).
   public var bookings: BookingsRecord {
-    get {_bookings ?? BookingsRecord()}
-    set {_bookings = newValue}
+    get {_storage._bookings ?? BookingsRecord()}
+    set {_uniqueStorage()._bookings = newValue}
   }
   /// Returns true if `bookings` has been explicitly set.
-  public var hasBookings: Bool {self._bookings != nil}
+  public var hasBookings: Bool {_storage._bookings != nil}
   /// Clears the value of `bookings`. Subsequent reads from it will return its default value.
-  public mutating func clearBookings() {self._bookings = nil}
+  public mutating func clearBookings() {_uniqueStorage()._bookings = nil}
+
+  /// The ID of its last SpendingReported, also kept (since 14).
+  public var spendingReport: BookingID {
+    get {_storage._spendingReport ?? BookingID()}
+    set {_uniqueStorage()._spendingReport = newValue}
+  }
+  /// Returns true if `spendingReport` has been explicitly set.
+  public var hasSpendingReport: Bool {_storage._spendingReport != nil}
+  /// Clears the value of `spendingReport`. Subsequent reads from it will return its default value.
+  public mutating func clearSpendingReport() {_uniqueStorage()._spendingReport = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _bookings: BookingsRecord? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Table 3, by (node id, boot id): open sessions only.
@@ -2536,94 +2582,161 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension NodeRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".NodeRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}boot_id\0\u{1}incarnation\0\u{1}name\0\u{3}status_code\0\u{1}slots\0\u{3}machine_version_max\0\u{3}peer_address\0\u{3}http_address\0\u{3}software_version\0\u{3}suspension_reason\0\u{3}changed_at\0\u{3}changed_wall\0\u{1}bookings\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}boot_id\0\u{1}incarnation\0\u{1}name\0\u{3}status_code\0\u{1}slots\0\u{3}machine_version_max\0\u{3}peer_address\0\u{3}http_address\0\u{3}software_version\0\u{3}suspension_reason\0\u{3}changed_at\0\u{3}changed_wall\0\u{1}bookings\0\u{3}spending_report\0")
+
+  fileprivate class _StorageClass {
+    var _bootID: UInt64 = 0
+    var _incarnation: UInt64 = 0
+    var _name: String = String()
+    var _statusCode: NodeStatusCode = .unspecified
+    var _slots: UInt32 = 0
+    var _machineVersionMax: UInt32 = 0
+    var _peerAddress: String = String()
+    var _httpAddress: String = String()
+    var _softwareVersion: String = String()
+    var _suspensionReason: UInt32 = 0
+    var _changedAt: UInt64 = 0
+    var _changedWall: UInt64 = 0
+    var _bookings: BookingsRecord? = nil
+    var _spendingReport: BookingID? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _bootID = source._bootID
+      _incarnation = source._incarnation
+      _name = source._name
+      _statusCode = source._statusCode
+      _slots = source._slots
+      _machineVersionMax = source._machineVersionMax
+      _peerAddress = source._peerAddress
+      _httpAddress = source._httpAddress
+      _softwareVersion = source._softwareVersion
+      _suspensionReason = source._suspensionReason
+      _changedAt = source._changedAt
+      _changedWall = source._changedWall
+      _bookings = source._bookings
+      _spendingReport = source._spendingReport
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.bootID) }()
-      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.incarnation) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 4: try { try decoder.decodeSingularEnumField(value: &self.statusCode) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.slots) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.machineVersionMax) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.peerAddress) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.httpAddress) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.softwareVersion) }()
-      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.suspensionReason) }()
-      case 11: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
-      case 12: try { try decoder.decodeSingularUInt64Field(value: &self.changedWall) }()
-      case 13: try { try decoder.decodeSingularMessageField(value: &self._bookings) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._bootID) }()
+        case 2: try { try decoder.decodeSingularFixed64Field(value: &_storage._incarnation) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 4: try { try decoder.decodeSingularEnumField(value: &_storage._statusCode) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._slots) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._machineVersionMax) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._peerAddress) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._httpAddress) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._softwareVersion) }()
+        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._suspensionReason) }()
+        case 11: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedWall) }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._bookings) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._spendingReport) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.bootID != 0 {
-      try visitor.visitSingularUInt64Field(value: self.bootID, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._bootID != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._bootID, fieldNumber: 1)
+      }
+      if _storage._incarnation != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._incarnation, fieldNumber: 2)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 3)
+      }
+      if _storage._statusCode != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._statusCode, fieldNumber: 4)
+      }
+      if _storage._slots != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._slots, fieldNumber: 5)
+      }
+      if _storage._machineVersionMax != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._machineVersionMax, fieldNumber: 6)
+      }
+      if !_storage._peerAddress.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._peerAddress, fieldNumber: 7)
+      }
+      if !_storage._httpAddress.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._httpAddress, fieldNumber: 8)
+      }
+      if !_storage._softwareVersion.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._softwareVersion, fieldNumber: 9)
+      }
+      if _storage._suspensionReason != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._suspensionReason, fieldNumber: 10)
+      }
+      if _storage._changedAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 11)
+      }
+      if _storage._changedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._changedWall, fieldNumber: 12)
+      }
+      try { if let v = _storage._bookings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
+      try { if let v = _storage._spendingReport {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
     }
-    if self.incarnation != 0 {
-      try visitor.visitSingularFixed64Field(value: self.incarnation, fieldNumber: 2)
-    }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 3)
-    }
-    if self.statusCode != .unspecified {
-      try visitor.visitSingularEnumField(value: self.statusCode, fieldNumber: 4)
-    }
-    if self.slots != 0 {
-      try visitor.visitSingularUInt32Field(value: self.slots, fieldNumber: 5)
-    }
-    if self.machineVersionMax != 0 {
-      try visitor.visitSingularUInt32Field(value: self.machineVersionMax, fieldNumber: 6)
-    }
-    if !self.peerAddress.isEmpty {
-      try visitor.visitSingularStringField(value: self.peerAddress, fieldNumber: 7)
-    }
-    if !self.httpAddress.isEmpty {
-      try visitor.visitSingularStringField(value: self.httpAddress, fieldNumber: 8)
-    }
-    if !self.softwareVersion.isEmpty {
-      try visitor.visitSingularStringField(value: self.softwareVersion, fieldNumber: 9)
-    }
-    if self.suspensionReason != 0 {
-      try visitor.visitSingularUInt32Field(value: self.suspensionReason, fieldNumber: 10)
-    }
-    if self.changedAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 11)
-    }
-    if self.changedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.changedWall, fieldNumber: 12)
-    }
-    try { if let v = self._bookings {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: NodeRecord, rhs: NodeRecord) -> Bool {
-    if lhs.bootID != rhs.bootID {return false}
-    if lhs.incarnation != rhs.incarnation {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.statusCode != rhs.statusCode {return false}
-    if lhs.slots != rhs.slots {return false}
-    if lhs.machineVersionMax != rhs.machineVersionMax {return false}
-    if lhs.peerAddress != rhs.peerAddress {return false}
-    if lhs.httpAddress != rhs.httpAddress {return false}
-    if lhs.softwareVersion != rhs.softwareVersion {return false}
-    if lhs.suspensionReason != rhs.suspensionReason {return false}
-    if lhs.changedAt != rhs.changedAt {return false}
-    if lhs.changedWall != rhs.changedWall {return false}
-    if lhs._bookings != rhs._bookings {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._bootID != rhs_storage._bootID {return false}
+        if _storage._incarnation != rhs_storage._incarnation {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._statusCode != rhs_storage._statusCode {return false}
+        if _storage._slots != rhs_storage._slots {return false}
+        if _storage._machineVersionMax != rhs_storage._machineVersionMax {return false}
+        if _storage._peerAddress != rhs_storage._peerAddress {return false}
+        if _storage._httpAddress != rhs_storage._httpAddress {return false}
+        if _storage._softwareVersion != rhs_storage._softwareVersion {return false}
+        if _storage._suspensionReason != rhs_storage._suspensionReason {return false}
+        if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._changedWall != rhs_storage._changedWall {return false}
+        if _storage._bookings != rhs_storage._bookings {return false}
+        if _storage._spendingReport != rhs_storage._spendingReport {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -144,6 +144,18 @@ extension ClusterState {
             else { return false }
             indexes.conversationTokens.tokenChanged(from: nil, to: record)
             return true
+        case .reservations:
+            guard let (key, record) = tables.reservations.restore(key: key, record: record),
+                record.reservation.id == key.value, record.reservation.expiresAt != 0
+            else { return false }
+            indexes.reservationChanged(key, from: nil, to: record)
+            return true
+        case .runningSpending:
+            guard let (key, record) = tables.runningSpending.restore(key: key, record: record), record.dueAt != 0,
+                max(record.tenant.utf8.count, record.principal.utf8.count) <= UInt16.max
+            else { return false }
+            indexes.runningSpendingChanged(key, from: nil, to: record)
+            return true
         case .budgets:
             guard let (key, record) = tables.budgets.restore(key: key, record: record) else { return false }
             indexes.keptBudgetChanged(key, from: nil, to: record)

@@ -63,6 +63,8 @@ struct RowCursor: Sendable {
         case .backtests: append(tables.backtests, to: &bytes, limit)
         case .replays: append(tables.replays, to: &bytes, limit)
         case .conversationTokens: append(tables.conversationTokens, to: &bytes, limit)
+        case .reservations: append(tables.reservations, to: &bytes, limit)
+        case .runningSpending: append(tables.runningSpending, to: &bytes, limit)
         case .budgets: append(tables.budgets, to: &bytes, limit)
         case .conversations: append(tables.conversations, to: &bytes, limit)
         case .conversationArchive: append(tables.conversationArchive, to: &bytes, limit)

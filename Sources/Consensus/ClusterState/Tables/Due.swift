@@ -29,6 +29,8 @@ struct Timers: Sendable {
         /// A queue's rate limit allows the next claim.
         case queueResumption(BytesKey)
         case replayExpiry(NumberKey)
+        case reservationExpiry(NumberKey)
+        case runningSpendingExpiry(BytesKey)
     }
 
     var deadlines = OrderedSet<Due<TaskKey>>()
@@ -43,12 +45,14 @@ struct Timers: Sendable {
     var jobResumptions = OrderedSet<Due<TaskKey>>()
     var queueResumptions = OrderedSet<Due<BytesKey>>()
     var replayExpiries = OrderedSet<Due<NumberKey>>()
+    var reservationExpiries = OrderedSet<Due<NumberKey>>()
+    var runningSpendingExpiries = OrderedSet<Due<BytesKey>>()
 
     var count: Int {
-        deadlines.count + cancelTimeouts.count + idempotencyExpiries.count + evictions.count + tombstoneExpiries.count
-            + breakers.count + resumptions.count + credentialExpiries.count + documentExpiries.count
-            + jobResumptions.count
-            + queueResumptions.count + replayExpiries.count
+        let ofBudgets = reservationExpiries.count + runningSpendingExpiries.count
+        return deadlines.count + cancelTimeouts.count + idempotencyExpiries.count + evictions.count
+            + tombstoneExpiries.count + breakers.count + resumptions.count + credentialExpiries.count
+            + documentExpiries.count + jobResumptions.count + queueResumptions.count + replayExpiries.count + ofBudgets
     }
 
     var first: (time: ClusterTime, timer: Timer)? {
@@ -69,6 +73,8 @@ struct Timers: Sendable {
         if let due = jobResumptions.first { consider(due.time, .jobResumption(due.subject)) }
         if let due = queueResumptions.first { consider(due.time, .queueResumption(due.subject)) }
         if let due = replayExpiries.first { consider(due.time, .replayExpiry(due.subject)) }
+        if let due = reservationExpiries.first { consider(due.time, .reservationExpiry(due.subject)) }
+        if let due = runningSpendingExpiries.first { consider(due.time, .runningSpendingExpiry(due.subject)) }
         return first
     }
 }

@@ -25,6 +25,9 @@ struct Indexes: Sendable {
     private(set) var folds = FoldIndex()
     var sources = SourceIndex()
     var conversationTokens = ConversationTokenIndex()
+    private(set) var reservations = ReservationIndex()
+    /// The number of idempotency keys of each user.
+    private(set) var idempotencyCounts = OrderedMap<BytesKey, Int>()
     var conversations = ConversationIndex()
     private(set) var restoring = OrderedSet<TaskKey>()
     private(set) var dependents = OrderedSet<DependentKey>()
@@ -284,6 +287,19 @@ struct Indexes: Sendable {
 
     mutating func idempotencyChanged(_ key: BytesKey, from old: IdempotencyRecord?, to new: IdempotencyRecord?) {
         timers.idempotencyExpiries.reschedule(key, from: old?.expiresAt ?? 0, to: new?.expiresAt ?? 0)
+        if (old == nil) != (new == nil) { idempotencyCounts.add(old == nil ? 1 : -1, to: key.idempotencyOwner) }
+    }
+
+    mutating func reservationChanged(_ key: NumberKey, from old: ReservationRecord?, to new: ReservationRecord?) {
+        reservations.reservationChanged(key.value, from: old, to: new)
+        timers.reservationExpiries.reschedule(
+            key, from: old?.reservation.expiresAt ?? 0, to: new?.reservation.expiresAt ?? 0)
+    }
+
+    mutating func runningSpendingChanged(
+        _ key: BytesKey, from old: RunningSpendingRecord?, to new: RunningSpendingRecord?
+    ) {
+        timers.runningSpendingExpiries.reschedule(key, from: old?.dueAt ?? 0, to: new?.dueAt ?? 0)
     }
 
     mutating func tombstoneChanged(_ key: TaskKey, from old: TombstoneRecord?, to new: TombstoneRecord?) {

@@ -111,7 +111,7 @@ struct JobIndex: Sendable {
     }
 
     /// The first job of the user who follows `last` in the order of names. After the last name comes the first.
-    func turn(after last: String, among accepted: [JobClass], mayLease: (String) -> Bool) -> Turn? {
+    func turn(after last: String, among accepted: [JobClass], mayLease: (String, UInt64) -> Bool) -> Turn? {
         func first(from user: String) -> Turn? {
             let firsts = accepted.compactMap { jobClass in
                 let start = Place(jobClass: jobClass, dueAt: 0, task: TaskKey(beforeTasksOf: ""), step: 0)
@@ -123,7 +123,7 @@ struct JobIndex: Sendable {
         for start in [last + "\0", ""] {
             var next = first(from: start)
             while let turn = next {
-                if mayLease(turn.user.name) { return turn }
+                if mayLease(turn.user.name, turn.place.dueAt) { return turn }
                 next = first(from: turn.user.name + "\0")
             }
         }

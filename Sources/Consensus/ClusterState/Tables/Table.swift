@@ -50,6 +50,8 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case conversationTokens = 46
     case folds = 47
     case backtests = 48
+    case reservations = 49
+    case runningSpending = 50
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

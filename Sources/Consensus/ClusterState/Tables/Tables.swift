@@ -41,6 +41,8 @@ struct Tables: Sendable {
     var replays = Table<NumberKey, Row<ReplayRecord>>(.replays)
     var backtests = Table<NumberKey, Row<BacktestRecord>>(.backtests)
     var budgets = Table<TaskKey, Row<BudgetRecord>>(.budgets)
+    var reservations = Table<NumberKey, Row<ReservationRecord>>(.reservations)
+    var runningSpending = Table<BytesKey, Row<RunningSpendingRecord>>(.runningSpending)
     var conversationTokens = Table<NumberKey, Row<ConversationTokenRecord>>(.conversationTokens)
     var conversations = Table<NumberKey, Row<ConversationRecord>>(.conversations)
     var turns = Table<ConversationRowKey, PackedRow<TurnRecord>>(.turns)
@@ -69,7 +71,8 @@ extension Tables {
             "replays": replays.count, "budgets": budgets.count, "conversations": conversations.count,
             "turns": turns.count, "history_items": historyItems.count,
             "conversation_archive": conversationArchive.count, "conversation_buckets": conversationBuckets.count,
-            "conversation_tombstones": conversationTombstones.count,
+            "conversation_tombstones": conversationTombstones.count, "reservations": reservations.count,
+            "running_spending": runningSpending.count,
         ]
     }
 

@@ -2,7 +2,7 @@ import FoundationEssentials
 import SwiftProtobuf
 import WriteAheadLog
 
-/// What a node has yet to propose, kept in its data directory for its next boot. Both methods block on the disk.
+/// What a node has yet to propose, kept in its data directory for its next boot. Its methods block on the disk.
 struct PendingFile<Content: SwiftProtobuf.Message>: Sendable {
     private static var name: String { "pending" }
     private static var temporaryName: String { "pending.new" }
@@ -26,5 +26,10 @@ struct PendingFile<Content: SwiftProtobuf.Message>: Sendable {
         try file.sync()
         try storage.rename(Self.temporaryName, to: Self.name)
         try storage.syncDirectory()
+    }
+
+    func remove() throws {
+        let storage = try PosixLogStorage(folder: directory)
+        if try storage.list().contains(Self.name) { try storage.remove(Self.name) }
     }
 }

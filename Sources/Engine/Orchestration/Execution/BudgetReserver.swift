@@ -36,6 +36,7 @@ package struct BudgetReserver: Sendable {
     }
 
     var isSupported: Bool { cluster.state.supportsReservations }
+    var outlastsLease: Bool { cluster.state.keepsReservations }
 
     /// Reserves the worst case of the providers whose estimate the budget covers, and waits while other calls have
     /// reserved too much. A `UsageReported` with the ID frees it.
@@ -44,7 +45,7 @@ package struct BudgetReserver: Sendable {
         id: UInt64, limit: UInt64
     ) {
         let estimates = costs.map { max(1, UInt64(clamping: $0.expected.amount)) }
-        var command = newReservation(for: renewalPeriod(timeout))
+        var command = newReservation(for: timeout)
         let deadline = ContinuousClock.now + timeout
         var nextPoll = ContinuousClock.now
         while ContinuousClock.now < deadline, !Task.isCancelled {
@@ -89,7 +90,6 @@ package struct BudgetReserver: Sendable {
 
     /// Extends a reservation until the calling task is cancelled, because a stream can outlast its request's timeout.
     func keep(_ id: UInt64, for timeout: Duration) async {
-        let timeout = renewalPeriod(timeout)
         // The command has no amount, so it reserves nothing if it arrives after the booking.
         var command = newReservation(for: timeout)
         command.id = id
@@ -108,11 +108,6 @@ package struct BudgetReserver: Sendable {
         command.usage.costMicroUsd = cost
         if let backtest { command.backtest = backtest }
         await cluster.bookCost(command, tenant: key.tenant)
-    }
-
-    /// A dead node's reservation holds up all runs of a backtest, so it is short and renewed often.
-    private func renewalPeriod(_ timeout: Duration) -> Duration {
-        backtest == nil ? timeout : min(timeout, Self.bookingTime)
     }
 
     private func newReservation(for timeout: Duration) -> BudgetReserved {
@@ -145,7 +140,10 @@ package struct BudgetReserver: Sendable {
         case .success(.rejected(.stale)): return false
         case .success(.rejected(.fenced)): throw .ended
         case .success(.rejected(let rejection)): throw .rejected(rejection)
-        case .failure(let error): throw .unavailable(error)
+        case .failure(let error):
+            // The log may have the reservation, and would charge its estimate for a call that was never made.
+            if command.worstCaseMicroUsd > 0 { Task { await book(0, freeing: command.id) } }
+            throw .unavailable(error)
         }
     }
 }

@@ -17,6 +17,9 @@ package final class RequestReservation: SharedTaskBudget {
         var booked: UInt64 = 0
         /// The reservations of calls that may outlast the request.
         var hedges: [UInt64] = []
+        var hedgeKeepers: [Task<Void, Never>] = []
+        /// The reservation of the call that continues after its request.
+        var abandoned: UInt64 = 0
         var lateCost = MicroUSD.zero
     }
 
@@ -27,6 +30,7 @@ package final class RequestReservation: SharedTaskBudget {
 
     deinit {
         state.withLock { $0.keeper }?.cancel()
+        for keeper in state.withLock({ $0.hedgeKeepers }) { keeper.cancel() }
         let (hedges, lateCost) = state.withLock { ($0.hedges, UInt64(clamping: $0.lateCost.amount)) }
         guard !hedges.isEmpty || lateCost > 0 else { return }
         let reserver = reserver
@@ -62,9 +66,11 @@ package final class RequestReservation: SharedTaskBudget {
         state.withLock { state in
             state.current = nil
             state.hedges = []
+            state.hedgeKeepers = []
             state.booked += cost
         }
         before.keeper?.cancel()
+        for keeper in before.hedgeKeepers { keeper.cancel() }
         await reserver.book(cost, freeing: current.id)
         for id in before.hedges { await reserver.book(0, freeing: id) }
         do throws(BudgetReserver.Failure) {
@@ -79,13 +85,19 @@ package final class RequestReservation: SharedTaskBudget {
         guard let id = await reserver.reserveIfFree(UInt64(clamping: worstCase.amount), for: timeout) else {
             return false
         }
-        state.withLock { $0.hedges.append(id) }
+        let keeper = Task { [reserver] in await reserver.keep(id, for: timeout) }
+        state.withLock { state in
+            state.hedges.append(id)
+            state.hedgeKeepers.append(keeper)
+        }
         return true
     }
 
     package func coverAbandonedCall() {
         state.withLock { state in
-            if let current = state.current.take() { state.hedges.append(current.id) }
+            guard let current = state.current.take() else { return }
+            state.hedges.append(current.id)
+            state.abandoned = current.id
         }
     }
 
@@ -101,6 +113,7 @@ package final class RequestReservation: SharedTaskBudget {
         let last = state.withLock { $0 }
         if last.current != nil { last.keeper?.cancel() }
         report.reservation = last.current?.id ?? 0
+        if reserver.outlastsLease { report.continuingReservation = last.abandoned }
         report.usage.costMicroUsd -= min(last.booked, report.usage.costMicroUsd)
     }
 }

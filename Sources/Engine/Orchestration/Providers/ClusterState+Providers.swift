@@ -64,8 +64,25 @@ extension RecordedBreakerPolicy {
 extension SpendingReported {
     init(_ report: SpendingReport, in state: ClusterState, at now: WallTime) {
         let month = report.tenant.hasSuffix(Quota.tenantSuffix) ? state.spendingMonth(at: now) : nil
+        self.init(report, month: month, isIdentified: state.keepsReservations)
+    }
+
+    /// - Parameter isIdentified: whether to include the fields of state machine version 14.
+    init(_ report: SpendingReport, month: CalendarMonth?, isIdentified: Bool) {
         self.init(report.spending, in: month)
         number = report.number
+        guard isIdentified else { return }
+        id.bootID = report.id.boot
+        id.number = report.id.number
+        running = report.running.map { account, calls in
+            var row = RunningSpending()
+            row.account = account
+            row.principal = month?.row(of: account) ?? account
+            row.bootID = calls.boot
+            row.microUsd = UInt64(clamping: calls.cost.amount)
+            row.timeoutMilliseconds = UInt32(clamping: Int(calls.timeout / .milliseconds(1)))
+            return row
+        }
     }
 
     init(_ amounts: [String: Providers.Spending], in month: CalendarMonth? = nil) {

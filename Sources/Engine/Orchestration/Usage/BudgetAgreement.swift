@@ -88,7 +88,9 @@ struct BudgetAgreement: Sendable {
         await saveSpending()
     }
 
-    private func saveSpending() async { await cluster.pendingSpending.save(router.spendingAtRisk) }
+    private func saveSpending() async {
+        await cluster.pendingSpending.save(identifiesReports: cluster.state.keepsReservations) { router.spendingAtRisk }
+    }
 
     private func handOver() async {
         // The first round may only repeat earlier reports.
@@ -100,7 +102,10 @@ struct BudgetAgreement: Sendable {
 
     /// Returns whether the log has accepted all reports.
     private func reportSpending() async -> Bool {
-        for report in router.spendingReports(accountsPerReport: Self.accountsPerReport) {
+        let reports = router.spendingReports(accountsPerReport: Self.accountsPerReport)
+        // If the file still had these amounts as unreported, the next boot would count them again.
+        if !reports.isEmpty { await saveSpending() }
+        for report in reports {
             do throws(RequestError) {
                 let outcome = try await cluster.propose(
                     .spendingReported(SpendingReported(report, in: cluster.state, at: cluster.wallTime)),

@@ -8,12 +8,13 @@ import Threads
 /// Keeps what this node's budgets would miss after a crash in its data directory, for its next boot to report.
 final class PendingSpending: Sendable {
     private struct State {
-        var saved: SpendingByTenant
+        var saved: SpendingAtRisk
+        var isWriting = false
         var hasFailed = false
     }
 
     /// What the previous boot has left.
-    let recovered: SpendingByTenant
+    let recovered: SpendingAtRisk
     private let state: Mutex<State>
     private let file: PendingFile<PendingSpendingList>
     private let writer = BlockingThreads(name: "amas-spending", threads: 1, waiting: 16)
@@ -22,9 +23,9 @@ final class PendingSpending: Sendable {
     /// Blocks on the disk.
     init(dataDirectory: String, logger: Logger) {
         let file = PendingFile<PendingSpendingList>(directory: "\(dataDirectory)/spending")
-        var spending: SpendingByTenant = [:]
+        var spending = SpendingAtRisk()
         do {
-            spending = try file.read().byTenant
+            spending = try file.read().atRisk
         } catch {
             logger.error(
                 "cannot read the pending spending; budgets will not include it",
@@ -36,48 +37,30 @@ final class PendingSpending: Sendable {
         state = Mutex(State(saved: spending))
     }
 
-    func save(_ spending: SpendingByTenant) async {
-        guard state.withLock({ $0.saved != spending }) else { return }
-        _ = await writer.run { [self] () -> Void? in write(spending) }
+    /// Returns once the file has what `current` returns, or a later value.
+    /// - Parameter current: called on the writer's thread, so that an older value never replaces a newer one.
+    func save(identifiesReports: Bool, _ current: @escaping @Sendable () -> SpendingAtRisk) async {
+        let spending = current()
+        guard state.withLock({ $0.saved != spending || $0.isWriting }) else { return }
+        _ = await writer.run { [self] () -> Void? in write(current, identifiesReports: identifiesReports) }
     }
 
-    private func write(_ spending: SpendingByTenant) {
+    private func write(_ current: () -> SpendingAtRisk, identifiesReports: Bool) {
+        state.withLock { $0.isWriting = true }
+        defer { state.withLock { $0.isWriting = false } }
+        let spending = current()
+        guard state.withLock({ $0.saved != spending }) else { return }
         do {
-            try file.write(PendingSpendingList(spending))
+            try file.write(PendingSpendingList(spending, identifiesReports: identifiesReports))
             state.withLock { $0 = State(saved: spending) }
         } catch {
+            // The next boot would count an outdated file again. Removing it needs no space.
+            if (try? file.remove()) != nil { state.withLock { $0.saved = SpendingAtRisk() } }
             guard !state.withLock({ $0.hasFailed }) else { return }
             state.withLock { $0.hasFailed = true }
             logger.error(
                 "cannot save the pending spending; after a crash, budgets would be inaccurate",
                 metadata: ["directory": "\(file.directory)", "error": "\(error)"])
         }
-    }
-}
-
-extension PendingSpendingList {
-    fileprivate init(_ spending: SpendingByTenant) {
-        self.init()
-        tenants = spending.map { name, amounts in
-            var tenant = Tenant()
-            tenant.name = name
-            tenant.spending = SpendingReported(amounts).spending
-            return tenant
-        }
-    }
-
-    fileprivate var byTenant: SpendingByTenant {
-        var spending: SpendingByTenant = [:]
-        for tenant in tenants {
-            for row in tenant.spending {
-                var amount = Providers.Spending()
-                amount.calls = Int(clamping: row.calls)
-                amount.inputTokens = Int(clamping: row.inputTokens)
-                amount.outputTokens = Int(clamping: row.outputTokens)
-                amount.cost = MicroUSD(Int64(clamping: row.microUsd))
-                spending[tenant.name, default: [:]][row.principal] = amount
-            }
-        }
-        return spending
     }
 }

@@ -59,7 +59,7 @@ package struct WaitingReason: Equatable {
             } else if case let queue = state.queue(tenant: task.key.tenant, name: job.queue), queue.resumeAt != 0 {
                 kind = .limit
                 message = "The queue \(job.queue) starts at most \(queue.perMinute) steps a minute."
-            } else if state.isBraked(job.user), !state.mayLease(for: job.user) {
+            } else if state.isBraked(job.user), !state.mayLease(for: job.user, dueAt: job.dueAt) {
                 let setting = state.exceedsHistoryShare(job.user) ? "history_limit_bytes" : "admission_limit_bytes"
                 kind = .capacity
                 message = "The checkpoints of its user's tasks exceed their share (cluster setting \(setting))."

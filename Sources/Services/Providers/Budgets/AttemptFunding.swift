@@ -63,7 +63,7 @@ struct AttemptFunding {
                 grant.reservation = try await router.reserve(
                     Spending(worstUsage, cost: grant.worstCost),
                     expected: Spending(call.estimate, cost: min(grant.expectedCost, grant.worstCost)),
-                    for: options.account, since: call.end - options.budget,
+                    for: options.account, during: (call.end - max(.zero, options.budget))...call.end,
                     until: running.isEmpty ? call.end - options.budget * Self.timeKeptForCall : nil)
             } catch {
                 return .refused(error)

@@ -4,6 +4,8 @@ struct CallReservation: Sendable {
     let worstCase: Spending
     /// What the budgets count if the node crashes during the call.
     let expected: Spending
+    /// When the call's request times out.
+    var end: ContinuousClock.Instant?
 }
 
 /// Decides which calls of this node fit into their budgets. A value without I/O or a clock.
@@ -30,7 +32,7 @@ struct BudgetKeeper: Sendable {
     }
 
     let node: UInt64
-    var ledger = SpendingLedger()
+    var ledger: SpendingLedger
     var queues: [QueueKey: [Waiter]] = [:]
     var lastTicket: UInt64 = 0
     /// By budget ID. Every budget under which this node has an exposure is here.
@@ -39,7 +41,10 @@ struct BudgetKeeper: Sendable {
     var proposed: [String: BudgetShares] = [:]
     private var tokenBuckets: [Quota.Holder: TokenBucket] = [:]
 
-    init(node: UInt64) { self.node = node }
+    init(node: UInt64, boot: UInt64 = 0) {
+        self.node = node
+        ledger = SpendingLedger(boot: boot)
+    }
 
     /// Reserves the call under all of its budgets, or under none.
     mutating func admit(_ call: CallReservation, quotas: [Quota], _ context: Context) -> Verdict {

@@ -4,13 +4,15 @@ import Synchronization
 extension ProviderRouter {
     /// Reserves the worst case of one provider call. The caller releases it once the real usage is booked.
     /// - Parameters:
-    ///   - since: the start of the request, which is its place in the queue.
+    ///   - request: the time that the request has. Its start is its place in the queue.
     ///   - deadline: the end of the wait for other reservations; nil does not wait.
     func reserve(
-        _ worstCase: Spending, expected: Spending, for account: SpendingAccount, since: ContinuousClock.Instant,
-        until deadline: ContinuousClock.Instant?
+        _ worstCase: Spending, expected: Spending, for account: SpendingAccount,
+        during request: ClosedRange<ContinuousClock.Instant>, until deadline: ContinuousClock.Instant?
     ) async throws(RoutingError) -> CallReservation {
-        let call = CallReservation(payer: Payer(account), worstCase: worstCase, expected: expected)
+        let since = request.lowerBound
+        let call = CallReservation(
+            payer: Payer(account), worstCase: worstCase, expected: expected, end: request.upperBound)
         let verdict = withBudgets { keeper, context in
             // The limits may have changed since the request began.
             let quotas = account.quotas.map { context.log.refreshed($0, tenant: account.tenant) }
@@ -85,15 +87,15 @@ extension ProviderRouter {
     public func surrenderBudgets() -> [BudgetShares] { withBudgets { $0.surrender($1) } }
 
     /// What the log would lack if this node crashed now. It is empty while no budget is in use.
-    public var spendingAtRisk: SpendingByTenant {
+    public var spendingAtRisk: SpendingAtRisk {
         state.withLock { state in
             let isNeeded = !state.budgets.activities.isEmpty || state.budgets.ledger.hasRecoveredReports
-            return isNeeded ? state.budgets.ledger.atRisk : [:]
+            return isNeeded ? state.budgets.ledger.atRisk : SpendingAtRisk()
         }
     }
 
     /// Counts and reports the last ``spendingAtRisk`` of the previous boot. Call this before the first request.
-    public func recover(_ spending: SpendingByTenant, accountsPerReport: Int) {
+    public func recover(_ spending: SpendingAtRisk, accountsPerReport: Int) {
         state.withLock { $0.budgets.ledger.recover(spending, accountsPerReport: accountsPerReport) }
     }
 

@@ -41,8 +41,9 @@ extension ProviderRouter {
             if !account.quotas.isEmpty {
                 let worst = call.worstCase(at: provider)
                 let spending = Spending(worst, cost: provider.price(of: call.kind).cost(of: worst))
+                let now = ContinuousClock.now
                 reserved = try await reserve(
-                    spending, expected: spending, for: account, since: .now, until: .now + time)
+                    spending, expected: spending, for: account, during: now...(now + time), until: now + time)
             }
         } catch {
             if case .quota(let refusal) = error { return CheckResult(status: .failed, detail: refusal.message) }

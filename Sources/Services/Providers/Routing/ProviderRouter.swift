@@ -85,7 +85,7 @@ public final class ProviderRouter: Sendable {
             State(
                 board: ProviderBoard(Self.ordered(providers), policy: settings.breaker, run: run, at: .now),
                 settings: settings, cache: ResponseCache(capacityBytes: settings.cacheBytes, logger: logger),
-                budgets: BudgetKeeper(node: run.node)))
+                budgets: BudgetKeeper(node: run.node, boot: run.boot)))
     }
 
     /// Another configuration, from the next request on. What is known of providers that stay as they are is kept.

@@ -23,7 +23,7 @@ public struct Spending: Sendable, Hashable {
         cost = cost - other.cost
     }
 
-    mutating func add(_ other: Spending) {
+    public mutating func add(_ other: Spending) {
         calls += other.calls
         inputTokens += other.inputTokens
         outputTokens += other.outputTokens
@@ -31,34 +31,40 @@ public struct Spending: Sendable, Hashable {
     }
 }
 
-/// What accounts of one tenant have used, on its way into the log.
-public struct SpendingReport: Sendable, Hashable {
-    /// Ascends from 1 with every report of a run. Who sends one again sends the same, so that it counts once.
-    public var number: UInt64
-    public var tenant: String
-    /// By the principal.
-    public var spending: [String: Spending]
-}
-
-/// By tenant and principal, as the log counts it.
-public typealias SpendingByTenant = [String: [String: Spending]]
-
 /// What has been spent through this node and is not in the log yet, and what requests under way will have spent.
 struct SpendingLedger: Sendable {
+    private struct Account: Hashable {
+        let tenant: String
+        let name: String
+    }
+
+    private struct Calls: Equatable {
+        var cost = MicroUSD.zero
+        var end: ContinuousClock.Instant
+    }
+
+    private let boot: UInt64
     /// By estimate. Those who have none are left out.
     private var reserved: [Payer: Spending] = [:]
     private var expected: [Payer: Spending] = [:]
+    /// When the last request of each payer's running calls times out.
+    private var ends: [Payer: ContinuousClock.Instant] = [:]
+    /// The running calls as the reports so far have them.
+    private var reportedCalls: [Account: Calls] = [:]
     private var pending: [Payer: Spending] = [:]
     /// The oldest first.
     private var reports: [SpendingReport] = []
     private var reportCount: UInt64 = 0
     private var lastRecoveredReport: UInt64 = 0
 
+    init(boot: UInt64) { self.boot = boot }
+
     mutating func book(_ spending: Spending, to payer: Payer) { pending[payer, default: Spending()].add(spending) }
 
     mutating func reserve(_ call: CallReservation) {
         reserved[call.payer, default: Spending()].add(call.worstCase)
         expected[call.payer, default: Spending()].add(call.expected)
+        if let end = call.end { ends[call.payer] = max(end, ends[call.payer] ?? end) }
     }
 
     mutating func release(_ call: CallReservation) {
@@ -67,6 +73,7 @@ struct SpendingLedger: Sendable {
         guard reserved[call.payer]?.calls == 0 else { return }
         reserved[call.payer] = nil
         expected[call.payer] = nil
+        ends[call.payer] = nil
     }
 
     /// What a counter of the log lacks so far.
@@ -91,33 +98,70 @@ struct SpendingLedger: Sendable {
     }
 
     /// What is to be written to the log, in this order. It counts as pending until `settle`, and comes again until then.
-    mutating func report(accountsPerReport: Int) -> [SpendingReport] {
+    mutating func report(accountsPerReport: Int, at now: ContinuousClock.Instant = .now) -> [SpendingReport] {
         guard reports.isEmpty else { return reports }
-        appendReports(of: Self.byCounter(pending), accountsPerReport: accountsPerReport)
+        let calls = runningCalls
+        var running: [Account: SpendingReport.Running] = [:]
+        for account in Set(calls.keys).union(reportedCalls.keys) where calls[account] != reportedCalls[account] {
+            let current = calls[account] ?? Calls(end: now)
+            running[account] = SpendingReport.Running(
+                boot: boot, cost: current.cost, timeout: max(.zero, current.end - now))
+        }
+        appendReports(of: Self.byCounter(pending), running: running, accountsPerReport: accountsPerReport)
         pending = [:]
+        reportedCalls = calls
         return reports
     }
 
-    /// The unreported spending, and the expected cost of the running calls.
-    var atRisk: SpendingByTenant {
-        var payers = pending
-        for (payer, amount) in expected { payers[payer, default: Spending()].add(amount) }
-        var tenants = Self.byCounter(payers)
-        for report in reports {
-            for (name, amount) in report.spending {
-                tenants[report.tenant, default: [:]][name, default: Spending()].add(amount)
+    private var runningCalls: [Account: Calls] {
+        var accounts: [Account: Calls] = [:]
+        for (payer, end) in ends {
+            for (tenant, amounts) in Self.byCounter([payer: expected[payer] ?? Spending()]) {
+                for (name, amount) in amounts where amount.cost > .zero {
+                    var calls = accounts[Account(tenant: tenant, name: name)] ?? Calls(end: end)
+                    calls.cost = calls.cost + amount.cost
+                    calls.end = max(calls.end, end)
+                    accounts[Account(tenant: tenant, name: name)] = calls
+                }
             }
         }
-        return tenants
+        return accounts
     }
 
-    mutating func recover(_ spending: SpendingByTenant, accountsPerReport: Int) {
-        appendReports(of: spending, accountsPerReport: accountsPerReport)
+    var atRisk: SpendingAtRisk {
+        var payers = pending
+        for (payer, amount) in expected { payers[payer, default: Spending()].add(amount) }
+        var atRisk = SpendingAtRisk()
+        atRisk.reports = reports
+        atRisk.unreported = Self.byCounter(payers)
+        // The next boot must also withdraw the calls that have ended without a cost.
+        for account in reportedCalls.keys {
+            atRisk.unreported[account.tenant, default: [:]][account.name, default: Spending()].add(Spending())
+        }
+        if !atRisk.unreported.isEmpty { atRisk.boot = boot }
+        return atRisk
+    }
+
+    /// Repeats the reports of an earlier boot under their IDs, and replaces its running calls by their expected cost.
+    mutating func recover(_ earlier: SpendingAtRisk, accountsPerReport: Int) {
+        for var report in earlier.reports {
+            reportCount += 1
+            report.number = reportCount
+            reports.append(report)
+        }
+        var running: [Account: SpendingReport.Running] = [:]
+        for (tenant, amounts) in earlier.unreported {
+            for name in amounts.keys {
+                running[Account(tenant: tenant, name: name)] = SpendingReport.Running(
+                    boot: earlier.boot, cost: .zero, timeout: .zero)
+            }
+        }
+        appendReports(of: earlier.unreported, running: running, accountsPerReport: accountsPerReport)
         lastRecoveredReport = reportCount
     }
 
     /// Whether the log has everything that was booked.
-    var isSettled: Bool { pending.isEmpty && reports.isEmpty }
+    var isSettled: Bool { pending.isEmpty && reports.isEmpty && reportedCalls.isEmpty }
 
     var hasRecoveredReports: Bool { reports.contains { $0.number <= lastRecoveredReport } }
 
@@ -132,13 +176,22 @@ struct SpendingLedger: Sendable {
         return tenants
     }
 
-    private mutating func appendReports(of tenants: SpendingByTenant, accountsPerReport: Int) {
-        for (tenant, amounts) in tenants {
-            let accounts = amounts.map { ($0.key, $0.value) }
+    /// An account's spending and its running calls are in one report, so that a call is never in the log as both.
+    private mutating func appendReports(
+        of spending: SpendingByTenant, running: [Account: SpendingReport.Running], accountsPerReport: Int
+    ) {
+        var names = spending.mapValues { Set($0.keys) }
+        for account in running.keys { names[account.tenant, default: []].insert(account.name) }
+        for (tenant, accounts) in names.mapValues(Array.init) {
             for start in stride(from: 0, to: accounts.count, by: accountsPerReport) {
-                let spending = Dictionary(uniqueKeysWithValues: accounts[start...].prefix(accountsPerReport))
                 reportCount += 1
-                reports.append(SpendingReport(number: reportCount, tenant: tenant, spending: spending))
+                let id = SpendingReport.ID(boot: boot, number: reportCount)
+                var report = SpendingReport(id: id, number: reportCount, tenant: tenant, spending: [:])
+                for name in accounts[start...].prefix(accountsPerReport) {
+                    report.spending[name] = spending[tenant]?[name]
+                    report.running[name] = running[Account(tenant: tenant, name: name)]
+                }
+                reports.append(report)
             }
         }
     }

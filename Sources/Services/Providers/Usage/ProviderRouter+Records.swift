@@ -13,7 +13,10 @@ extension ProviderRouter {
             let rough = record
             // The history adds only hidden reasoning to the output.
             let limit = call.mayReason ? call.outputLimit.tokens(at: asked.provider) : 0
-            let improved = state.withLock { $0.history.improvedUsage(of: rough, outputLimit: limit, at: .now) }
+            let isStopped = if case .givenUp = ending { true } else { false }
+            let improved = state.withLock {
+                $0.history.improvedUsage(of: rough, outputLimit: limit, isStopped: isStopped, at: .now)
+            }
             record = call.record(of: asked, ending, improved)
         }
         record.requestID = requestID

@@ -35,15 +35,20 @@ struct UsageHistory: Sendable {
     }
 
     private static let capacity = 4_096
+    /// Assumed for hidden reasoning while nothing is known of a model. Hosted models write 50 to 200 tokens a second.
+    private static let assumedTokensPerSecond = 100.0
     private static let cacheLifetime = Duration.seconds(600)
 
     private var inputs = RecentValues<Conversation, Input>(capacity: Self.capacity)
     /// The last response with reasoning of each model.
     private var outputs = RecentValues<DeploymentID, Output>(capacity: Self.capacity)
+    /// The models that have reported the counts of a response.
+    private var knownModels = RecentValues<DeploymentID, Bool>(capacity: Self.capacity)
 
     mutating func learn(from record: UsageRecord, at now: ContinuousClock.Instant) {
         guard let usage = record.usage, !usage.isEstimate else { return }
         let deployment = DeploymentID(provider: record.provider, model: record.model)
+        knownModels.set(true, for: deployment)
         if usage.reasoning ?? 0 > 0, record.latency > .zero {
             outputs.set(Output(tokens: usage.output, latency: record.latency), for: deployment)
         }
@@ -55,7 +60,10 @@ struct UsageHistory: Sendable {
     }
 
     /// Returns the usage of a record, improved if it is an estimate.
-    func improvedUsage(of record: UsageRecord, outputLimit: Int, at now: ContinuousClock.Instant) -> TokenUsage? {
+    /// - Parameter isStopped: whether the caller has ended the call. Its silence so far may then have been reasoning.
+    func improvedUsage(
+        of record: UsageRecord, outputLimit: Int, isStopped: Bool = false, at now: ContinuousClock.Instant
+    ) -> TokenUsage? {
         guard var usage = record.usage, usage.isEstimate else { return record.usage }
         let deployment = DeploymentID(provider: record.provider, model: record.model)
         if usage.reasoning ?? 0 == 0, let last = outputs[deployment] {
@@ -65,6 +73,9 @@ struct UsageHistory: Sendable {
                 usage.reasoning = hidden
                 usage.output += hidden
             }
+        } else if isStopped, usage.output == 0, outputLimit > 0, knownModels[deployment] == nil {
+            usage.output = min(outputLimit, Int(record.latency / .seconds(1) * Self.assumedTokensPerSecond))
+            usage.reasoning = usage.output
         }
         guard let prompt = record.prompt, usage.input == prompt.estimatedTokens, usage.cachedInput == nil else {
             return usage

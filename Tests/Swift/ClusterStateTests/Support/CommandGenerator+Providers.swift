@@ -35,7 +35,7 @@ extension CommandGenerator {
             command.key = UInt64(random.below(4))
             command.problemCode = KeyProblemCode(rawValue: random.below(5)) ?? .rejected
             return .keyDisabled(command)
-        default: return .spendingReported(spending())
+        default: return .spendingReported(spending(isIdentified: state.keepsReservations))
         }
     }
 
@@ -52,7 +52,7 @@ extension CommandGenerator {
         return command
     }
 
-    private mutating func spending() -> SpendingReported {
+    private mutating func spending(isIdentified: Bool) -> SpendingReported {
         var command = SpendingReported()
         for _ in 0..<random.below(random.chance(95) ? 3 : 5) {
             var spending = Spending()
@@ -60,6 +60,18 @@ extension CommandGenerator {
             spending.microUsd = random.chance(98) ? UInt64(random.below(1_000)) : .max
             spending.calls = 1
             command.spending.append(spending)
+        }
+        guard isIdentified else { return command }
+        command.id.bootID = UInt64(1 + random.below(3))
+        command.id.number = UInt64(random.below(1_000))
+        for _ in 0..<random.below(3) {
+            var running = RunningSpending()
+            running.account = "u\(random.below(6))"
+            running.principal = running.account
+            running.bootID = command.id.bootID
+            running.microUsd = UInt64(random.below(3) * 100)
+            running.timeoutMilliseconds = UInt32(random.below(60_000))
+            command.running.append(running)
         }
         return command
     }

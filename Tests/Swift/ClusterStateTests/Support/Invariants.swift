@@ -37,6 +37,8 @@ enum Invariants {
         for (key, row) in tables.deadLetters.rows { indexes.deadLetterChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.queues.rows { indexes.queueChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.budgets.rows { indexes.keptBudgetChanged(key, from: nil, to: row.record) }
+        for (key, row) in tables.reservations.rows { indexes.reservationChanged(key, from: nil, to: row.record) }
+        for (key, row) in tables.runningSpending.rows { indexes.runningSpendingChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.replays.rows { indexes.replayChanged(key, from: nil, to: row.record) }
         for (key, _) in tables.work.rows {
             if case .release(let boot) = key.subject { indexes.releaseChanged(boot, isPending: true) }
@@ -60,6 +62,10 @@ enum Invariants {
         compare("job classes", kept.jobs.waitingCounts.elementsEqual(right.jobs.waitingCounts) { $0 == $1 })
         compare("running jobs", kept.jobs.runningCounts.elementsEqual(right.jobs.runningCounts) { $0 == $1 })
         compare("kept budgets", kept.keptBudgets.elementsEqual(right.keptBudgets))
+        compare("reservations", kept.reservations.entries.elementsEqual(right.reservations.entries))
+        compare("reservation expiries", kept.timers.reservationExpiries.elementsEqual(right.timers.reservationExpiries))
+        compare(
+            "running spending", kept.timers.runningSpendingExpiries.elementsEqual(right.timers.runningSpendingExpiries))
         compare("waiting replays", kept.replays.waiting.elementsEqual(right.replays.waiting))
         compare("leased replays", kept.replays.leases.elementsEqual(right.replays.leases) { $0 == $1 })
         compare("replay expiries", kept.timers.replayExpiries.elementsEqual(right.timers.replayExpiries))

@@ -20,6 +20,18 @@ struct EstimateTests {
         #expect(history.improvedUsage(of: left, outputLimit: limit, at: .now)?.output == expected)
     }
 
+    @Test("a stream that is stopped before its first token may have reasoned, unless its model is known not to")
+    func stoppedInSilence() throws {
+        var history = UsageHistory()
+        let silent = try record(.estimate(input: 9, output: 0), seconds: 20)
+        func output(limit: Int) -> Int? {
+            history.improvedUsage(of: silent, outputLimit: limit, isStopped: true, at: .now)?.output
+        }
+        #expect([output(limit: 99_000), output(limit: 300), output(limit: 0)] == [2_000, 300, 0])
+        history.learn(from: try record(TokenUsage(input: 9, output: 50), seconds: 1), at: .now)
+        #expect(output(limit: 99_000) == 0)
+    }
+
     @Test("the loser of a hedge is estimated at the winner's counts")
     func hedge() async throws {
         let silent = try LoopbackServer { connection, _ in
