@@ -100,7 +100,9 @@ struct UserSharesTests {
             try await rig.call("POST", "/tasks", Self.task, expect: 503)
             let created: JSONValue = try await rig.call("POST", "/tasks", Self.task, key: bob)
             try await rig.call("POST", "/tasks/\(created["task_id"]?.stringValue ?? "")/cancel", [:])
-            try await rig.until("/rules/report") { $0["last_firing"]?["outcome"] == "queued" }
+            try await rig.until("/rules/report") { rule in
+                rule["last_firing"]?["error"]?.stringValue?.hasPrefix("skipped, because the memory") == true
+            }
         }
     }
 

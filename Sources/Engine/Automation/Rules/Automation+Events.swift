@@ -80,7 +80,8 @@ extension Automation {
                     else { continue }
                     let waiting = WaitingMessage(of: rule, item, eventID: document.id, receivedWall: entry.receivedWall)
                     let isBehind = waiting?.isBehindAnother(in: log.state) == true
-                    if let later = isBehind ? WaitingMessage.retryTime(after: now) : throttle.admit(rule, at: now) {
+                    let later = isBehind ? WaitingMessage.retryTime(after: now) : throttle.admit(rule, at: now)
+                    if let later, mayWait(rule, item, trigger) {
                         if let mark = waiting?.marking(in: log.state), try await !save(mark) { return .now }
                         postponed = min(later, postponed ?? later)
                         break
@@ -88,7 +89,7 @@ extension Automation {
                     let committed = entry.firings
                     do throws(AutomationError) {
                         var (firing, transaction, act) = try await fire(
-                            rule, item, trigger, intake, isRedelivery: isRedelivery)
+                            rule, item, trigger, intake, isRedelivery: isRedelivery, isThrottled: later != nil)
                         if firing.outcome == .sent {
                             transaction.command.message.origin.eventID = document.id
                             transaction.command.message.origin.firing = UInt32(entry.firings.count)
@@ -170,18 +171,32 @@ extension Automation {
         }
     }
 
+    /// The events of other users' tasks count against no share of the rule's owner. So once memory is short, they do
+    /// not wait for the rule.
+    private func mayWait(_ rule: Rule, _ item: Trigger.Item, _ trigger: Trigger) -> Bool {
+        !log.state.usesDocumentReserve || !Self.isOfOtherUser(item, trigger, than: rule)
+    }
+
+    private static func isOfOtherUser(_ item: Trigger.Item, _ trigger: Trigger, than rule: Rule) -> Bool {
+        DocumentName.source(ofEvent: trigger.id) == DocumentName.tasks
+            && item.context.taskOwnership?.owner != rule.holder
+    }
+
     private func fire(
-        _ rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, _ intake: any TaskIntake, isRedelivery: Bool
+        _ rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, _ intake: any TaskIntake, isRedelivery: Bool,
+        isThrottled: Bool
     ) async throws(AutomationError) -> (Firing, Transaction, Act?) {
         var (firing, transaction) = (
             Firing(ruleID: rule.id, item: item.key, wall: now, outcome: .failed), Transaction()
         )
         do throws(AutomationError) {
+            if isThrottled { throw .unavailable("the rule is behind its events") }
             (firing, transaction) = try await effect(
                 of: rule, item, trigger, in: log.state, intake, isRedelivery: isRedelivery)
         } catch {
-            guard !error.isTemporary else { throw error }
-            firing.error = Self.redacted(error.description).cut(toBytes: 500)
+            if error.isTemporary, error.isClusterFault || mayWait(rule, item, trigger) { throw error }
+            let prefix = error.isTemporary ? "skipped, because the memory for events is full: " : ""
+            firing.error = Self.redacted(prefix + error.description).cut(toBytes: 500)
         }
         transaction.put(DocumentRecord(firing), in: .status, rule.statusID, lifetime: Self.keyLifetime)
         let act: Act? =
@@ -221,9 +236,10 @@ extension Automation {
             delivery.taskOwnership = item.context.taskOwnership
             firing.deliveryID = state.document(.receipt, delivery.marker)?.decoded()
             guard firing.deliveryID == nil else { return (firing, transaction) }
-            // An integration that keeps up is not refused, so that a backlog of events can drain. Nor is a task event,
-            // which would wait outside any share.
-            if DocumentName.source(ofEvent: trigger.id) != DocumentName.tasks,
+            // An integration that keeps up is not refused, so that a backlog of events can drain. Nor is an event of
+            // the rule owner's task, because the share has already limited those tasks.
+            if DocumentName.source(ofEvent: trigger.id) != DocumentName.tasks
+                || Self.isOfOtherUser(item, trigger, than: rule),
                 state.exceedsShare(with: state.documents(tenant, in: delivery.queue)),
                 let reason = state.shareRefusal(forIntegration: request.integration.id)
             {

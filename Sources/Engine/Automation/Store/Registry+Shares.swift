@@ -55,7 +55,7 @@ extension ClusterState {
         }
     }
 
-    private var usesDocumentReserve: Bool {
+    var usesDocumentReserve: Bool {
         machineVersion >= Self.reservesSince && documentBytes.used >= documentBytes.limit
     }
 
