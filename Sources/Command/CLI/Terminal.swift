@@ -1,6 +1,7 @@
 import Glibc
 import Node
 import Synchronization
+import TextEncoding
 
 /// Results go to the standard output, everything said about them to the standard error.
 enum Terminal {
@@ -15,8 +16,13 @@ enum Terminal {
     private static let silence = Duration.seconds(2)
 
     /// A failed write fails the command when it ends. A reader that stops early, such as `head`, is not a failure.
-    static func output(_ text: String) {
-        guard !write(Array((printable(text) + "\n").utf8), to: STDOUT_FILENO), errno != EPIPE else { return }
+    static func output(_ text: String) { writeLine(printable(text)) }
+
+    /// Like `output`, but a file or a pipe gets the text unchanged.
+    static func output(data text: String) { writeLine(isatty(STDOUT_FILENO) == 1 ? printable(text) : text) }
+
+    private static func writeLine(_ text: String) {
+        guard !write(Array((text + "\n").utf8), to: STDOUT_FILENO), errno != EPIPE else { return }
         let code = errno
         state.withLock { $0.outputErrno = code }
     }
@@ -52,24 +58,31 @@ enum Terminal {
     }
 
     /// What others have written, such as a task's title, must not move the cursor or pass itself off as our own words.
+    /// Invisible characters are escaped, as in the dashboard.
     static func printable(_ text: String) -> String {
-        let isClean = text.unicodeScalars.allSatisfy { !isControl($0) }
-        return isClean
-            ? text : String(String.UnicodeScalarView(text.unicodeScalars.map { isControl($0) ? "\u{FFFD}" : $0 }))
+        replacing(in: text) { isControl($0) ? "\u{FFFD}" : escaped($0) }
     }
 
     /// Like `printable`, but for compact JSON, whose value stays the same.
-    static func printable(json: [UInt8]) -> String {
-        var text = ""
-        for scalar in String(decoding: json, as: UTF8.self).unicodeScalars {
-            guard isControl(scalar) else {
-                text.unicodeScalars.append(scalar)
-                continue
-            }
-            let digits = String(scalar.value, radix: 16)
-            text += "\\u\(String(repeating: "0", count: 4 - digits.count))\(digits)"
+    static func printable(json: [UInt8]) -> String { replacing(in: String(decoding: json, as: UTF8.self), by: escaped) }
+
+    private static func replacing(in text: String, by replacement: (Unicode.Scalar) -> String) -> String {
+        guard text.unicodeScalars.contains(where: { isControl($0) || $0.isInvisible }) else { return text }
+        var shown = ""
+        var previous: Unicode.Scalar = " "
+        for scalar in text.unicodeScalars {
+            let isHidden = isControl(scalar) || scalar.isInvisible && !scalar.shapes(previous)
+            if isHidden { shown += replacement(scalar) } else { shown.unicodeScalars.append(scalar) }
+            previous = scalar
         }
-        return text
+        return shown
+    }
+
+    private static func escaped(_ scalar: Unicode.Scalar) -> String {
+        scalar.utf16.map { unit in
+            let digits = String(unit, radix: 16)
+            return "\\u\(String(repeating: "0", count: 4 - digits.count))\(digits)"
+        }.joined()
     }
 
     private static func isControl(_ scalar: Unicode.Scalar) -> Bool {

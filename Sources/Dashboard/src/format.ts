@@ -3,7 +3,13 @@ type Maybe = number | null | undefined;
 export const none = "–";
 
 const integers = new Intl.NumberFormat("en");
-const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
+const formatDate = dateFormat({ dateStyle: "medium", timeStyle: "medium" });
+
+/** Uses the browser's language, without the direction marks of some languages, which a page would show as escapes. */
+export function dateFormat(options: Intl.DateTimeFormatOptions): (date: Date | number) => string {
+  const format = new Intl.DateTimeFormat(undefined, options);
+  return (date) => format.format(date).replace(/\p{Cf}/gu, "");
+}
 
 export function count(value: Maybe): string {
   return value == null ? none : integers.format(value);
@@ -41,7 +47,7 @@ export function dollars(value: Maybe): string {
 }
 
 export function dateTime(time: string): string {
-  return dates.format(new Date(time));
+  return formatDate(new Date(time));
 }
 
 export function relativeTime(time: string, now: number): string {

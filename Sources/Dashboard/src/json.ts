@@ -12,13 +12,21 @@ export function parseExact(text: string): unknown {
   );
 }
 
+/** An emoji with its variation selector, and with the joiner to the next emoji. */
+const emoji = /\p{Extended_Pictographic}\p{Emoji_Modifier}?\uFE0F?(?:\u200D(?=\p{Extended_Pictographic}))?/u;
+const invisible = /[\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]|(?!\t|\r?\n)\p{Cc}/u;
+const emojiOrInvisible = new RegExp(`(${emoji.source})|${invisible.source}`, "gu");
+
 /** Escapes the characters that are invisible or reorder text, so that a reviewer sees what a program would read. */
 export function revealed(text: string): string {
-  return text.replace(/[\p{Cf}\p{Default_Ignorable_Code_Point}]|(?!\t|\r?\n)\p{Cc}/gu, (character) =>
-    character
-      .split("")
-      .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
-      .join(""),
+  return text.replace(
+    emojiOrInvisible,
+    (character, visible?: string) =>
+      visible ??
+      character
+        .split("")
+        .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
+        .join(""),
   );
 }
 

@@ -15,6 +15,8 @@ KEY = "shop/42 <b>ü?"
 def reply(ctx):
     if ctx.message == "fail":
         raise amas.NonRetryableError("the order is unknown")
+    if ctx.message.startswith("reject"):
+        raise amas.NonRetryableError(ctx.message)
     ctx.history.append(ctx.message)
     ctx.state["turns"] = ctx.state.get("turns", 0) + 1
     text = f"{ctx.state['turns']}: {ctx.message}"
@@ -74,3 +76,23 @@ def test_an_administrator_reads_continues_and_deletes_a_conversation(page, clust
     page.get_by_role("dialog").get_by_role("button", name="Delete").click()
     expect(page.get_by_role("heading", name="Conversations")).to_be_visible()
     expect(page.get_by_text("There are no conversations")).to_be_visible()
+
+
+def test_invisible_characters_of_a_message_are_marked(page, cluster, agent):
+    path = f"/agents/{agent}/conversations/marked/messages"
+    cluster.wait_for(cluster.api("POST", path, {"value": "a\u202eb\u200b\u2028 ❤\ufe0f"})["task_id"])
+    log_in(page, f"/ui/conversations?agent={agent}", "admin")
+    page.get_by_role("link", name="marked").click()
+    shown = "a\\u202eb\\u200b\\u2028 ❤\ufe0f"
+    expect(page.get_by_role("article", name="Turn 1").locator("p")).to_contain_text([shown, f"1: {shown}"])
+
+
+def test_every_page_marks_the_invisible_characters_of_an_error(page, cluster, agent):
+    path = f"/agents/{agent}/conversations/failed/messages"
+    task_id = cluster.api("POST", path, {"value": "reject\u202e\u200b"})["task_id"]
+    eventually(lambda: cluster.api("GET", f"/tasks/{task_id}")["status"] == "failed", "the failure")
+    log_in(page, "/ui/")
+    for address in f"/ui/tasks/{task_id}", f"/ui/tasks?agent={agent}":
+        page.goto(address)
+        expect(page.get_by_role("main")).to_contain_text("reject\\u202e\\u200b")
+        assert not {"\u202e", "\u200b"} & set(page.get_by_role("main").text_content())

@@ -80,7 +80,7 @@ enum TaskPrinting {
     static func printJSON(_ value: JSONValue) { Terminal.output(json(value)) }
 
     private static func json(_ value: JSONValue) -> String {
-        String(decoding: (try? AgentJSON.encode(value)) ?? [], as: UTF8.self)
+        Terminal.printable(json: (try? AgentJSON.encode(value)) ?? [])
     }
 
     static func plain(_ value: JSONValue?) -> String {

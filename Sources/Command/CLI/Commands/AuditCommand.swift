@@ -42,7 +42,7 @@ struct AuditCommand: ParsableCommand {
             discussion: """
                 An export can be verified offline: amas audit verify --file FILE. The number and hash of the last \
                 record are printed to standard error. Store them separately from the file, and pass them to verify as \
-                --head NUMBER:HASH.
+                --head NUMBER:HASH. U+2028 and U+2029 are escaped in the export, and hashed without the escape.
                 """)
         @OptionGroup var options: ClientOptions
         @Option(
@@ -60,7 +60,9 @@ struct AuditCommand: ParsableCommand {
                 let records = try await Self.records(client, limit: pageRecords, before: first + pageRecords)
                     .filter { Self.number($0) >= first }
                 guard !records.isEmpty else { break }
-                for record in records { Terminal.output(try Self.line(record, &walk)) }
+                for record in records {
+                    Terminal.output(data: ExportedAuditLine.exported(try Self.line(record, &walk)))
+                }
             }
             guard walk.place.number >= last else {
                 throw CommandFailure(AuditFault(.missing, at: walk.place.number + 1))
@@ -192,7 +194,7 @@ enum ExportedChain {
     ) throws(CommandFailure) -> String {
         let (input, reader) = (InputLines(path), CheckpointReader())
         var walk = AuditWalk(after: origin)
-        while let line = try input.next() {
+        while let line = try input.next().map(ExportedAuditLine.hashed) {
             guard let number = AuditLine.member("number", of: line).flatMap({ UInt64($0) }) else {
                 throw CommandFailure(
                     code: .failed, message: "the line after record \(walk.place.number) is not a valid record")

@@ -1,3 +1,4 @@
+import { dateFormat } from "../format";
 import { api } from "./client";
 import type { Options } from "./http";
 import type { Schemas } from "./schema";
@@ -30,7 +31,7 @@ export function bucketsOf(range: Range, from: string): { starts: number[]; label
   // The server's days are UTC days.
   const style: Intl.DateTimeFormatOptions =
     range.bucket === "day" ? { month: "short", day: "numeric", timeZone: "UTC" } : { timeStyle: "short" };
-  return { starts, labels: starts.map(new Intl.DateTimeFormat(undefined, style).format) };
+  return { starts, labels: starts.map(dateFormat(style)) };
 }
 
 /** Every page takes its total spend from here, so that all pages agree. */

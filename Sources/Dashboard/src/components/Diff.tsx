@@ -1,5 +1,4 @@
 import type { ReactElement } from "react";
-import { revealed } from "../json";
 
 interface FileDiff {
   path: string;
@@ -32,13 +31,13 @@ export function Diff({ patch }: { patch: string }): ReactElement {
       {parse(patch).map(({ path, lines }) => (
         <details key={path} open>
           <summary>
-            <code>{revealed(path)}</code>
+            <code>{path}</code>
           </summary>
           <pre className="diff">
             {lines.map((line, index) => (
               // biome-ignore lint/suspicious/noArrayIndexKey: the lines never move
               <span key={index} className={lineClasses[line.charAt(0)]}>
-                {revealed(line)}
+                {line}
               </span>
             ))}
           </pre>

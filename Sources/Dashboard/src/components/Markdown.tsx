@@ -1,5 +1,6 @@
 import { marked } from "marked";
 import { createElement, Fragment, type ReactElement, type ReactNode, useMemo } from "react";
+import { revealed } from "../json";
 
 const entities: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', "#39": "'" };
 
@@ -87,7 +88,7 @@ function render(source: string, topLevel: number): ReactNode {
 export function Markdown({ source, topLevel = 3 }: { source: string; topLevel?: number }): ReactElement {
   const content = useMemo(() => {
     try {
-      return render(source, topLevel);
+      return render(revealed(source), topLevel);
     } catch {
       // Nested too deeply for the lexer.
       return <pre>{source}</pre>;

@@ -1,7 +1,7 @@
 import { type KeyboardEvent, type ReactElement, useRef, useState } from "react";
 import { newIdempotencyKey } from "../api/http";
 import { useAction } from "../api/useAction";
-import { parseExact, revealed } from "../json";
+import { parseExact } from "../json";
 import { ErrorNotice } from "./Feedback";
 import { Field, type FormValues, onSubmit } from "./Form";
 
@@ -67,7 +67,7 @@ export function MessageBox({ topics, onSend }: Props): ReactElement {
             {topics.length > 1 && <option value="">Choose a topic</option>}
             {topics.map((topic) => (
               <option key={topic} value={topic}>
-                Topic: {revealed(topic)}
+                Topic: {topic}
               </option>
             ))}
           </select>

@@ -35,6 +35,18 @@ struct AuditCommandTests {
         #expect(forged.code == 1 && forged.output.isEmpty && forged.error.contains("record 1 "), "\(forged)")
     }
 
+    @Test("an export escapes line separators, keeps other invisible characters, and can still be verified")
+    func exportOfInvisibleCharacters() async throws {
+        let line = Self.line.replacing("task/a", with: "a\u{2028}\u{200B}\\\\u2029")
+        let hash = "15f6adbbee2a253d1125222c53253d819934155644e63d169b91c40de07e0968"
+        let export = try await run(["export"], answer: page(line).replacing(Self.hash, with: hash))
+        #expect(export.output == line.replacing("\u{2028}", with: "\\u2028") + "\n", "\(export)")
+        let path = FileManager.default.temporaryDirectory.appendingPathComponent("amas-\(UUID().uuidString)").path
+        try export.output.write(toFile: path, atomically: true, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        #expect(try await Binary.run("audit", "verify", "--file", path, "--head", "1:\(hash)").code == 0)
+    }
+
     @Test("an export goes on only from a record that the cluster has")
     func exportAfter() async throws {
         let other = String(repeating: "0", count: 64)

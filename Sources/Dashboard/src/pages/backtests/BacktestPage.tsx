@@ -7,7 +7,6 @@ import { Card, Facts, Page, Stat, Stats } from "../../components/Layout";
 import { type Column, Table } from "../../components/Table";
 import { Badge, CodeBlock, Time } from "../../components/Values";
 import { count, dollars, duration, none, plural, sum } from "../../format";
-import { revealed } from "../../json";
 import { Link, navigate, useLocation, withQuery } from "../../router";
 import { Comparison } from "./Comparison";
 import { type Backtest, differenceText, outcomes, type Run } from "./shared";
@@ -192,7 +191,7 @@ function Runs({ backtest }: { backtest: Backtest }): ReactElement {
                   <Link className="strong" to={withQuery({ run: `${run.number}` })} aria-current={run === shown}>
                     Run {run.number}
                   </Link>
-                  <span className="muted small clamp">{revealed(differenceText(run)) || run.task_id}</span>
+                  <span className="muted small clamp">{differenceText(run) || run.task_id}</span>
                 </>
               ),
             },

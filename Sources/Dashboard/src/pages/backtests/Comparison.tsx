@@ -32,15 +32,14 @@ export function Comparison({ backtestID, run }: { backtestID: string; run: Run }
             <>
               {data.first_difference && (
                 <Notice tone={toneOf(outcome)}>
-                  <strong>{outcome === "hidden" ? "Reason:" : "First difference:"}</strong>{" "}
-                  {revealed(differenceText(data))}
+                  <strong>{outcome === "hidden" ? "Reason:" : "First difference:"}</strong> {differenceText(data)}
                 </Notice>
               )}
               {data.rows
                 .map((row, place) => ({ ...row, key: `${place} ${row.name}` }))
                 .map(({ key, name, before, after }) => (
                   <div key={key} className="side-by-side">
-                    <h3>{revealed(name)}</h3>
+                    <h3>{name}</h3>
                     <Side label="Before" tone="bad" text={before} other={after} />
                     <Side label="After" tone="good" text={after} other={before} />
                   </div>

@@ -7,7 +7,6 @@ import { Pager, Table } from "../../components/Table";
 import { TextFilter } from "../../components/TextFilter";
 import { Time } from "../../components/Values";
 import { count } from "../../format";
-import { revealed } from "../../json";
 import { Link, navigate, useLocation, withQuery } from "../../router";
 
 interface Name {
@@ -45,7 +44,7 @@ export function Conversations(): ReactElement {
                   {
                     header: "Key",
                     kind: "main",
-                    cell: (row) => <Link to={conversationPath(row)}>{revealed(row.key)}</Link>,
+                    cell: (row) => <Link to={conversationPath(row)}>{row.key}</Link>,
                   },
                   { header: "Agent", cell: (row) => row.agent },
                   { header: "Owner", cell: ({ user, team }) => (team ? `Team ${team}` : user) },

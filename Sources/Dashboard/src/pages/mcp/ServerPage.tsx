@@ -9,7 +9,7 @@ import { Card, Facts, Page } from "../../components/Layout";
 import { Table } from "../../components/Table";
 import { Badge, Time } from "../../components/Values";
 import { duration, plural } from "../../format";
-import { exactText, revealed } from "../../json";
+import { exactText } from "../../json";
 import { Link, navigate } from "../../router";
 import { agentPath } from "../Agents";
 import { ServerEditor } from "./ServerEditor";
@@ -150,7 +150,7 @@ function Tools({ server }: { server: Server }): ReactElement {
             cell: (tool) => (
               <>
                 <span className="strong">{tool.name}</span>
-                <span className="muted small clamp">{revealed(tool.description)}</span>
+                <span className="muted small clamp">{tool.description}</span>
                 <details className="small">
                   <summary>Definition</summary>
                   <pre>{exactText(tool.definition)}</pre>

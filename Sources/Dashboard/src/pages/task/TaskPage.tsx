@@ -21,6 +21,7 @@ import { Markdown } from "../../components/Markdown";
 import type { Prediction } from "../../components/Prediction";
 import { CodeBlock, Tags, TaskBadge, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
+import { exactText } from "../../json";
 import { Link, navigate, taskPath } from "../../router";
 import { Deliveries } from "../automation/Deliveries";
 import { TaskVersionButton } from "../versions/TaskVersionButton";
@@ -383,7 +384,7 @@ function Input({ task, progress }: { task: Task; progress?: Progress }): ReactEl
           Description: task.description && <span className="lines">{task.description}</span>,
           Target: task.target && <code>{task.target}</code>,
           Parameters: Object.keys(task.parameters).length > 0 && (
-            <CodeBlock label="parameters" text={JSON.stringify(task.parameters, null, 2)} />
+            <CodeBlock label="parameters" text={exactText(task.parameters)} />
           ),
           Agents: task.assigned_agents.join(", "),
           "Depends on": links.length > 0 && links,

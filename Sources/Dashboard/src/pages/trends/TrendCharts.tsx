@@ -2,6 +2,7 @@ import type { ReactElement } from "react";
 import type { Schemas } from "../../api/schema";
 import { Chart } from "../../components/Chart";
 import { Card } from "../../components/Layout";
+import { dateFormat } from "../../format";
 import { measuresOf, runs } from "./measures";
 
 export type Trends = Schemas["AgentTrends"];
@@ -30,8 +31,8 @@ export function TrendCharts({ trends }: { trends: Trends }): ReactElement {
   const from = Date.parse(trends.from);
   const width = bucketMilliseconds[trends.bucket];
   const indexOf = (time: string): number => Math.floor((Date.parse(time) - from) / width);
-  const format = new Intl.DateTimeFormat(undefined, labelFormats[trends.bucket]);
-  const labels = Array.from({ length: indexOf(trends.to) }, (_, index) => format.format(from + index * width));
+  const format = dateFormat(labelFormats[trends.bucket]);
+  const labels = Array.from({ length: indexOf(trends.to) }, (_, index) => format(from + index * width));
   const marks = trends.changes.map((change) => ({ index: indexOf(change.at), text: changeText(change) }));
   const all = trends.series.map(({ key, buckets }) => ({
     name: seriesName(key, trends),

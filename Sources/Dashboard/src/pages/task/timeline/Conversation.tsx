@@ -1,7 +1,6 @@
 import type { ReactElement } from "react";
 import type { Message } from "../../../api/journal";
 import { plural } from "../../../format";
-import { revealed } from "../../../json";
 
 /** A conversation repeats its start in every call, so only its last messages are open. */
 const openMessages = 3;
@@ -18,10 +17,10 @@ export function MessageText({ message }: { message: Message | undefined }): Reac
       {message.reasoning && (
         <details>
           <summary className="small">Reasoning</summary>
-          <pre>{revealed(message.reasoning)}</pre>
+          <pre>{message.reasoning}</pre>
         </details>
       )}
-      <pre>{revealed([message.text, ...calls].filter(Boolean).join("\n"))}</pre>
+      <pre>{[message.text, ...calls].filter(Boolean).join("\n")}</pre>
     </div>
   );
 }

@@ -7,7 +7,7 @@ function OfferedTool({ tool }: { tool: Tool | undefined }): ReactElement {
   const parts = [revealed(tool.description), tool.parameters !== null && exactText(tool.parameters)];
   return (
     <details>
-      <summary className="small">{revealed(tool.name)}</summary>
+      <summary className="small">{tool.name}</summary>
       <pre>{parts.filter(Boolean).join("\n\n")}</pre>
     </details>
   );
