@@ -4,8 +4,9 @@ package import JSON
 public struct APILimits: Sendable {
     // MARK: Connections
 
-    /// Open connections, WebSockets included; more wait in the kernel's queue.
-    public var connections = 20_000
+    /// Open connections, WebSockets included; more wait in the kernel's queue. It is above the sum of `sockets` and the
+    /// capacity of `requestsInFlight`, so that their shares decide who is refused.
+    public var connections = 30_000
     /// Connections that the kernel queues before it refuses.
     public var backlog = 4_096
     /// A connection without a request is closed after this.
@@ -76,6 +77,8 @@ public struct APILimits: Sendable {
     /// Between two pieces of a streamed answer, and for all of it; then the connection is closed.
     public var streamSilenceSeconds: Int64 = 120
     public var streamSeconds: Int64 = 3_600
+    /// Replaces `streamSilenceSeconds` for a conversation token, whose streams have a heartbeat every few seconds.
+    public var visitorSilenceSeconds: Int64 = 20
 
     // MARK: Tasks
 

@@ -114,6 +114,22 @@ struct SocketPartTests {
         #expect(clients.enter("ann") == nil)
     }
 
+    @Test("a user's tokens and keys together leave places to another user")
+    func userShares() {
+        var limits = APILimits()
+        limits.sockets = 200
+        var clients = EventClients(limits: limits, now: 0)
+        while clients.enter("token", token: ("ann", 200)) == nil {}
+        while clients.enter("key \(clients.count)", user: "ann") == nil {}
+        #expect(clients.count == 190 && clients.enter("bob", user: "bob") == nil)
+    }
+
+    @Test("listening clients and requests cannot use up the connections")
+    func connections() {
+        let limits = APILimits()
+        #expect(limits.sockets + 2 * limits.requestsInFlight < limits.connections - limits.connections / 40)
+    }
+
     @Test("a subscription carries its resume point")
     func resumePoint() {
         var session = WebSocketSession(limits: APILimits(), permissions: [.readTasks], now: 0)

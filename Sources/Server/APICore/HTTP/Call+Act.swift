@@ -1,13 +1,19 @@
 package import Access
 package import ClusterState
+import HTTPTypes
 import Orchestration
 
 extension Call {
     /// What the audit chain says of the request: who, what, where from. What came of it is added where that is known.
     /// - Parameter resource: what it is about, such as `task/task_01…`.
     package func act(_ resource: String = "") -> Act {
-        Act(auditAction, on: resource, by: principal, from: origin)
+        var act = Act(auditAction, on: resource, by: principal, from: origin)
+        // The chain is permanent, so it keeps no text that the public has chosen.
+        if principal == nil || isFromVisitor, header(.requestID) != nil { act.requestID = "" }
+        return act
     }
+
+    var isFromVisitor: Bool { principal?.conversationToken != nil }
 
     package var tenant: String { principal?.tenant ?? Cluster.defaultTenant }
 }

@@ -21,6 +21,9 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
         let bytes: [UInt8]
     }
 
+    /// The event with which a response gets the shorter silence limit of conversation tokens.
+    struct VisitorReads: Sendable {}
+
     private let limits: APILimits
     private let isSecure: Bool
     private let isStream: Bool
@@ -41,6 +44,7 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
     private var watch: ClientWatch?
     private var isClientGone = false
     private var keepAlive: KeepAlive?
+    private var isForVisitor = false
     /// One timer a connection, set again only when it fires: requests come and go without touching it. Streams have
     /// none: they are told when to look at the time.
     private var timer: Scheduled<Void>?
@@ -81,6 +85,11 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
         }
         if let event = event as? KeepAlive {
             keepAlive = event
+            promise?.succeed()
+            return
+        }
+        if event is VisitorReads {
+            isForVisitor = true
             promise?.succeed()
             return
         }
@@ -149,6 +158,7 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
             hasBegunAnswer = false
             watch = nil
             keepAlive = nil
+            isForVisitor = false
             outstanding -= 1
             since = .now()
             if isLastAnswer { return writeLast(context, data, promise) }
@@ -200,10 +210,11 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
     /// When the request has taken too long.
     private var end: NIODeadline {
         guard !hasBegunAnswer else {
-            let silence = since + .seconds(limits.streamSilenceSeconds)
+            let seconds = min(limits.streamSilenceSeconds, isForVisitor ? limits.visitorSilenceSeconds : .max)
+            let silence = since + .seconds(seconds)
             return keepAlive == nil ? min(silence, answerBegan + .seconds(limits.streamSeconds)) : silence
         }
-        return since + .seconds(limits.requestSeconds + (watch == nil ? 0 : limits.modelSeconds))
+        return since + .seconds(limits.requestSeconds + (watch?.extendsTimeout == true ? limits.modelSeconds : 0))
     }
 
     /// The timer must not sleep past a limit that begins to hold meanwhile.

@@ -9,6 +9,11 @@ import Tracing
 extension Responder {
     /// Only for callers who are known: a stranger must not decide what a node records.
     func startSpan(_ call: inout Call, since start: ContinuousClock.Instant) {
+        if call.isFromVisitor {
+            // A trace's ID reaches the metrics and the ledger, so a visitor must not choose it.
+            var random = BatchedRandom()
+            call.trace = .continuing(traceparent: [], tracestate: [], sampled: false, using: &random)
+        }
         guard call.principal != nil, call.requestClass != .probe else {
             call.trace = call.trace.sampled(false)
             return

@@ -8,7 +8,6 @@ import NIOHTTPTypes
 import Orchestration
 import Synchronization
 import Telemetry
-import TextEncoding
 
 /// What happens to every request, in this order: ids, route, room, access, limits, body, handler, answer.
 struct Responder: RequestHandler {
@@ -40,6 +39,8 @@ struct Responder: RequestHandler {
         }
         var memory: RequestMemory?
         defer { memory?.end() }
+        var reader: ReaderMemory?
+        defer { withExtendedLifetime(reader) {} }
         do {
             switch try await admit(&call, busy: busy) {
             case .answered(let early): answer = early
@@ -62,8 +63,14 @@ struct Responder: RequestHandler {
                         }
                     }
                 }
-                let watchesClient = route.traits.endsWithClient && call.requestClass == .waiting
-                answer = watchesClient ? try await ClientWatch.run(on: channel, handle) : try await handle()
+                if call.requestClass != .waiting {
+                    answer = try await handle()
+                } else if route.traits.endsWithClient {
+                    answer = try await ClientWatch.run(on: channel, handle)
+                } else {
+                    answer = try await ClientWatch.$waitingClient.withValue(channel) { try await handle() }
+                }
+                reader = try holdForVisitor(answer, call)
             }
         } catch let problem as Problem {
             if [.forbidden, .loginTooOld].contains(problem.code) { noteRefusal(problem, call) }
@@ -86,6 +93,17 @@ struct Responder: RequestHandler {
         defer { if answer.stream != nil { tell(call, answer, since: start) } }
         let head = HTTPResponse(status: .init(code: answer.status), headerFields: answer.headers)
         try await writer.write(response: head, body: body(of: answer, call, channel))
+    }
+
+    /// Nil unless the response is large and its reader has a conversation token.
+    private func holdForVisitor(_ answer: Answer, _ call: Call) throws(Problem) -> ReaderMemory? {
+        guard call.isFromVisitor, answer.body.count > ReaderMemory.pieceBytes else { return nil }
+        let reader = ReaderMemory(for: call, in: context)
+        guard reader.grow(to: answer.body.count) else {
+            let outcome = call.head.method == .get ? "try again" : "the request was applied, so read its result again"
+            throw Problem(.overloaded, "this node is busy with large replies; \(outcome)")
+        }
+        return reader
     }
 
     private func takeShare(for user: String) throws(Problem) {
@@ -147,8 +165,6 @@ struct Responder: RequestHandler {
         try requireRate(call)
         if call.principal?.conversationToken != nil {
             guard let handler = route.tokenHandler else {
-                // The audit chain then has one record for an address and second, as for an unknown caller.
-                call.principal = nil
                 throw Problem(.forbidden, "a conversation token cannot use this operation")
             }
             route.handler = handler.handle
@@ -232,100 +248,18 @@ struct Responder: RequestHandler {
     /// Whoever is turned away with a credential in hand, or for want of a permission, is worth a record.
     @inline(never)
     private func noteRefusal(_ problem: Problem, _ call: Call) {
-        var act = call.act(call.path)
+        var call = call
+        if call.isFromVisitor { call.principal = nil }
+        // The chain is permanent, and a conversation's key may be the text of a visitor.
+        var act = call.act(call.template.contains("/{key}") ? call.template : call.path)
         act.resultCode = .refused
-        // Whatever a stranger asks for, it is one record for an address and second.
+        // Whatever a stranger or a visitor asks for, it is one record for an address and second.
         if call.principal == nil {
             act.action = "auth.authenticate"
             act.resource = ""
         }
         if let reason = problem.detail { act.details += act.details.isEmpty ? reason : ": \(reason)" }
         trail.note(act, tenant: call.tenant)
-    }
-
-    // MARK: The body
-
-    private func readBody(
-        _ route: Route, _ request: Request, _ call: inout Call, _ writer: borrowing ResponseWriter,
-        _ channel: any Channel, _ memory: RequestMemory?, heldBytes: inout Int
-    ) async throws {
-        if case .stream = route.body {
-            (call.stream, call.requestClass) = (StreamedBody(request.body, on: channel), .waiting)
-            return try await invite(bodyOf: call, writer)
-        }
-        guard case .json(_, let isOptional) = route.body else { return }
-        let length = call.header(.contentLength).flatMap { Int($0) }
-        let limit = route.traits.bodyBytes ?? limits.bodyBytes
-        guard length ?? 0 <= limit else { throw bodyTooLarge(limit, route) }
-        try await reserve(length ?? 0, in: memory)
-        try await invite(bodyOf: call, writer)
-        var body: [UInt8] = []
-        body.reserveCapacity(length ?? 0)
-        var isReserved: Bool = length != nil
-        for try await buffer in request.body {
-            guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit, route) }
-            let size: Int = length ?? body.count + buffer.readableBytes
-            if route.traits.isProxied || size > limits.uncountedBodyBytes && size <= RequestMemory.smallBytes {
-                try hold(buffer.readableBytes, for: call.shareOwner, isProxied: route.traits.isProxied, in: &heldBytes)
-            }
-            if !isReserved, body.count > RequestMemory.smallBytes {
-                try await reserve(limit, in: memory)
-                isReserved = true
-            }
-            body.append(contentsOf: buffer.readableBytesView)
-        }
-        call.body = body
-        if body.isEmpty && isOptional { return }
-        var type = call.header(.contentType) ?? ""
-        if type != "application/json" { type = type.lowercased().filter { $0 != " " && $0 != "\"" } }
-        guard ["application/json", "application/json;charset=utf-8"].contains(type) else {
-            throw Problem(.unsupportedMediaType, "Content-Type must be application/json, in UTF-8")
-        }
-        guard (call.header(.contentEncoding) ?? "identity").trimmed.lowercased() == "identity" else {
-            throw Problem(.unsupportedMediaType, "Content-Encoding is not supported for request bodies")
-        }
-    }
-
-    private func invite(bodyOf call: Call, _ writer: borrowing ResponseWriter) async throws {
-        guard let expectation = call.header(.expect) else { return }
-        guard expectation.lowercased() == "100-continue" else { throw Problem(.expectationFailed) }
-        try await writer.writeInformationalHead(HTTPResponse(status: .continue))
-    }
-
-    private func reserve(_ bytes: Int, in memory: RequestMemory?) async throws(Problem) {
-        guard await memory?.reserve(bytes) == false else { return }
-        metrics.refusals.with("in_flight").increment()
-        var problem = Problem(.overloaded, RequestMemory.refusal)
-        problem.closesConnection = true
-        throw problem
-    }
-
-    /// A body stays in memory until its response ends, which can take minutes.
-    private func hold(_ count: Int, for user: String, isProxied: Bool, in heldBytes: inout Int) throws(Problem) {
-        let limit: Int = isProxied ? limits.promptBytesInFlight : limits.valueBytesInFlight
-        let fits: Bool = context.condition.withBodyBytes(isProxied: isProxied) {
-            $0.take(count, for: user, limit: limit, reserve: limit / 4)
-        }
-        if fits {
-            heldBytes += count
-            return
-        }
-        metrics.refusals.with("in_flight").increment()
-        let kind: String =
-            isProxied
-            ? "model requests (http.model_in_flight_megabytes)" : "request bodies (http.value_in_flight_megabytes)"
-        var problem = Problem(.overloaded, "this node holds \(limit >> 20) MiB of \(kind)")
-        problem.closesConnection = true
-        throw problem
-    }
-
-    private func bodyTooLarge(_ limit: Int, _ route: Route) -> Problem {
-        let remedy =
-            route.traits.isProxied && limit == limits.promptBytes
-            ? "raise http.model_body_megabytes" : "send files to POST /api/v1/uploads"
-        var problem = Problem(.tooLarge, "the limit is \(limit) bytes; \(remedy)")
-        problem.closesConnection = true
-        return problem
     }
 
     // MARK: The answer
@@ -358,15 +292,26 @@ struct Responder: RequestHandler {
 
     private func body(of answer: Answer, _ call: Call, _ channel: any Channel) -> ResponseBody {
         if call.head.method == .head { return ResponseBody() }
+        let isPaced = call.isFromVisitor && (answer.stream != nil || answer.body.count > ReaderMemory.pieceBytes)
+        if isPaced { channel.triggerUserOutboundEvent(RequestGuard.VisitorReads(), promise: nil) }
         guard let stream = answer.stream else {
-            return answer.body.isEmpty ? ResponseBody() : ResponseBody(byteBuffer: ByteBuffer(bytes: answer.body))
+            guard isPaced else {
+                return answer.body.isEmpty ? ResponseBody() : ResponseBody(byteBuffer: ByteBuffer(bytes: answer.body))
+            }
+            return ResponseBody(contentLength: answer.body.count) { writer in
+                for piece in answer.body.pieces { try await writer.write(ByteBuffer(bytes: piece)) }
+                try await writer.finish(nil)
+            }
         }
         if let bytes = answer.keepAlive {
             channel.triggerUserOutboundEvent(RequestGuard.KeepAlive(bytes: bytes), promise: nil)
         }
         return ResponseBody { writer in
             try await ClientWatch.run(on: channel) {
-                try await stream { try await writer.write(ByteBuffer(bytes: $0)) }
+                try await stream { bytes in
+                    let pieces = isPaced ? bytes.pieces : [bytes[...]]
+                    for piece in pieces { try await writer.write(ByteBuffer(bytes: piece)) }
+                }
             }
             try await writer.finish(nil)
         }
@@ -414,5 +359,11 @@ struct Responder: RequestHandler {
 
 extension Call {
     /// All requests to open routes count as those of one user.
-    fileprivate var shareOwner: String { principal?.name ?? "" }
+    var shareOwner: String { principal?.name ?? "" }
+}
+
+extension [UInt8] {
+    fileprivate var pieces: [ArraySlice<UInt8>] {
+        stride(from: 0, to: count, by: ReaderMemory.pieceBytes).map { self[$0...].prefix(ReaderMemory.pieceBytes) }
+    }
 }

@@ -12,6 +12,8 @@ package final class ServerCondition: Sendable {
     private let proxiedBytes: Mutex<SharedCount> = Mutex(SharedCount())
     /// The same of the other bodies that are too small for `RequestMemory`.
     private let smallBodyBytes: Mutex<SharedCount> = Mutex(SharedCount())
+    /// The bytes of `ReaderMemory`, by conversation token.
+    let readerBytes = Mutex(SharedCount())
     private let leaving = Atomic<Bool>(false)
     private let draining = Atomic<Bool>(false)
     private let dateLine = Mutex<(second: Int64, text: String)>((.min, ""))

@@ -1,7 +1,8 @@
 import Orchestration
 import Synchronization
 
-/// Requests that wait for a task (`Prefer: wait`, event streams): counted, and ended when the node drains.
+/// Requests that wait for a task (`Prefer: wait`, event streams): counted, and ended when the client disconnects or the
+/// node drains.
 package final class Waits: Sendable {
     /// The user against whose share the waits of the current request count.
     @TaskLocal static var owner: String = ""
@@ -38,6 +39,7 @@ package final class Waits: Sendable {
         }
         guard let number else { return nil }
         let task = Task(executorPreference: LoopExecutor.current) { await body() }
+        ClientWatch.cancelWithClient(task)
         let isClosed = state.withLock { state in
             state.waiting[number]?.end = { task.cancel() }
             return state.isClosed

@@ -214,7 +214,7 @@ extension ClusterRoutes {
     ) async throws(Problem) -> Answer {
         let wait = try call.wait(limits: limits) ?? 0
         let deadline = ContinuousClock.now + .seconds(Int64(wait))
-        func isMade() -> Bool {
+        @Sendable func isMade() -> Bool {
             guard goal != .taken else { return true }
             let (state, members) = (cluster.state, cluster.status?.members)
             return change.subjects.lazy.compactMap { state.member($0) }.allSatisfy { member in
@@ -222,7 +222,9 @@ extension ClusterRoutes {
                 return members?.isSettled(member, in: state) ?? member.isSettled
             }
         }
-        while !isMade(), ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(50))) != nil {}
+        await context.waits.run(limit: limits.waiters) {
+            while !isMade(), ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(50))) != nil {}
+        }
         let isDone = isMade()
         var answer = Answer.json(status: isDone ? 200 : 202) { json in
             json.name("member_ids")

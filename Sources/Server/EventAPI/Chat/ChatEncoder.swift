@@ -1,3 +1,4 @@
+import APICore
 import JSON
 
 /// One step from what a client has of a reply towards its current form.
@@ -11,6 +12,20 @@ enum ReplyChange {
     /// The tool is no longer running.
     case toolChanged(id: String, Reply.Tool)
     case data(JSONValue)
+
+    /// Splits a long text between its Unicode scalars, so that only one piece at a time needs to be encoded.
+    var pieces: [ReplyChange] {
+        guard case .textAdded(let id, let text) = self, text.utf8.count > ReaderMemory.pieceBytes else { return [self] }
+        var pieces: [ReplyChange] = []
+        var rest = text.utf8[...]
+        while !rest.isEmpty {
+            var end = rest.prefix(ReaderMemory.pieceBytes).endIndex
+            while end < rest.endIndex, UTF8.isContinuation(rest[end]) { end = rest.index(after: end) }
+            pieces.append(.textAdded(id: id, String(decoding: rest[..<end], as: UTF8.self)))
+            rest = rest[end...]
+        }
+        return pieces
+    }
 }
 
 /// The events of a chat protocol. Every response carries its reply from the start.

@@ -13,7 +13,7 @@ extension PublicConversation {
         let request = try ChatRequest(aiSDK: call, limits)
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
-        let reply = try await reply(to: turn(for: request))
+        let reply = try await startOfReply(to: turn(for: request))
         return stream(reply, with: AISDKEncoder(continuesMessage: !request.later.isEmpty), place).markedForAISDK()
     }
 
@@ -21,7 +21,8 @@ extension PublicConversation {
     func resumeWithAISDK() async throws(Problem) -> Answer {
         let place = try routes.events.sockets.openStream(for: call.caller)
         guard let key = try await turns(before: chatEnd, limit: 1).first?.key else { return Answer(status: 204) }
-        return stream(try await reply(to: key), with: AISDKEncoder(continuesMessage: false), place).markedForAISDK()
+        let reply = try await startOfReply(to: key)
+        return stream(reply, with: AISDKEncoder(continuesMessage: false), place).markedForAISDK()
     }
 
     func runWithAGUI() async throws(Problem) -> Answer {
@@ -34,7 +35,7 @@ extension PublicConversation {
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
         guard request.earlier.isEmpty else {
-            return stream(try await reply(to: turn(for: request)), with: encoder, place)
+            return stream(try await startOfReply(to: turn(for: request)), with: encoder, place)
         }
         // A run without a user message is that of a page that has just loaded.
         var exchanges = try await exchanges(before: chatEnd, limit: ChatRoutes.defaultTurns)
@@ -79,41 +80,58 @@ extension PublicConversation {
         -> Answer
     {
         routes.responses.with(Encoder.name).increment()
+        let memory = ReaderMemory(for: call, in: context)
         var answer = Answer.stream(type: "text/event-stream") { write in
             defer { withExtendedLifetime(place) {} }
             var progress = ReplyProgress()
             var lastWrite = ContinuousClock.now
-            try await write(Self.bytes(of: encoder.start(first)))
-            let last = try await follow(first) { reply in
-                let events = progress.advance(to: reply).flatMap { encoder.events(for: $0, in: reply) }
-                guard !events.isEmpty || .now - lastWrite >= EventRoutes.streamHeartbeat else { return }
-                lastWrite = .now
-                try await write(events.isEmpty ? ServerSentEvent.heartbeat : Self.bytes(of: events))
+            let start = Self.bytes(of: encoder.start(first))
+            // The start can have earlier messages, which the encoder keeps too.
+            func fits(_ reply: Reply) -> Bool { memory.grow(to: 2 * start.count + reply.memoryBytes) }
+            let interrupted = Reply(taskID: first.taskID)
+            guard fits(first) else {
+                return try await write(Self.bytes(of: encoder.end(interrupted)) + Encoder.trailer)
             }
-            try await write(Self.bytes(of: encoder.end(last)) + Encoder.trailer)
+            try await write(start)
+            let last = try await follow(first) { reply in
+                guard fits(reply) else { return false }
+                var pending: [UInt8] = []
+                for change in progress.advance(to: reply).flatMap(\.pieces) {
+                    pending += Self.bytes(of: encoder.events(for: change, in: reply))
+                    guard pending.count >= ReaderMemory.pieceBytes else { continue }
+                    try await write(pending)
+                    pending = []
+                }
+                guard !pending.isEmpty || .now - lastWrite >= EventRoutes.streamHeartbeat else { return true }
+                lastWrite = .now
+                try await write(pending.isEmpty ? ServerSentEvent.heartbeat : pending)
+                return true
+            }
+            try await write(Self.bytes(of: encoder.end(last ?? interrupted)) + Encoder.trailer)
         }
         answer.isForListener = true
         return answer
     }
 
-    /// Returns a reply that is still running if this node or the token cannot go on.
-    private func follow(_ first: Reply, send: (Reply) async throws -> Void) async throws -> Reply {
-        try await send(first)
+    /// Returns a reply that is still running if this node or the token cannot go on, and nil if `send` has returned false.
+    private func follow(_ first: Reply, send: (Reply) async throws -> Bool) async throws -> Reply? {
+        guard try await send(first) else { return nil }
         guard first.status == .running, let key = TaskKey(tenant: token.tenant, id: first.taskID) else { return first }
         let deadline = ContinuousClock.now + .seconds(limits.streamSeconds - 2 * limits.streamHeartbeatSeconds)
         var reply = first
+        var isSent = true
         do {
             try await streams.follow(key, from: first.cursor, as: call.caller, at: call.origin.address) { page in
                 guard ContinuousClock.now < deadline, context.access.current(call.caller) != nil else { return false }
                 try await rejectApprovals(before: key)
                 try await add(page, of: key, to: &reply)
-                try await send(reply)
-                return reply.status == .running
+                isSent = try await send(reply)
+                return isSent && reply.status == .running
             }
         } catch is Problem {
             // The client reconnects, and gets the problem as a response.
         }
-        return reply
+        return isSent ? reply : nil
     }
 
     private static func bytes(of events: [JSONValue]) -> [UInt8] {

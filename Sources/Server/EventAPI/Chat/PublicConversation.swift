@@ -20,6 +20,8 @@ struct PublicConversation: RequestHandler {
     private static let examinedTurns = 1_000
     /// A page ends with the turn that reaches this.
     static let pageBytes = 4 << 20
+    /// Within this much of a reply, a client that connects late never sees what the agent has taken back.
+    private static let preloadedBytes = 128 << 10
 
     let routes: ChatRoutes
     let call: Call
@@ -115,13 +117,19 @@ struct PublicConversation: RequestHandler {
 
     // MARK: Replies
 
-    func reply(to key: TaskKey) async throws(Problem) -> Reply {
+    /// The start of a reply that is about to be streamed. The rest is read as its client takes it.
+    func startOfReply(to key: TaskKey) async throws(Problem) -> Reply {
+        try await reply(to: key, limit: Self.preloadedBytes)
+    }
+
+    /// A reply that is cut at the limit counts as running.
+    func reply(to key: TaskKey, limit: Int = .max) async throws(Problem) -> Reply {
         try await Problem.offLoop {
             var reply = Reply(taskID: key.id)
             while true {
                 let page = try await streams.page(of: key, from: reply.cursor)
                 try await add(page, of: key, to: &reply)
-                if !page.hasMore { return reply }
+                if !page.hasMore || reply.byteCount >= limit { return reply }
             }
         }
     }

@@ -67,6 +67,8 @@ struct Reply: Sendable {
     }
 
     var hasText: Bool { parts.contains(where: \.isText) }
+    /// An estimate: the entries, their values, the same values in the parts, and a copy while they are sent.
+    var memoryBytes: Int { 3 * byteCount + entries.count * MemoryLayout<StreamEntry>.stride }
     var hasRunningTools: Bool { !runningTools.isEmpty }
 
     func id(ofPart index: Int) -> String { ChatID(task: taskID, detail: String(index)).text }

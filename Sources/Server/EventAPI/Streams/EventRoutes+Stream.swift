@@ -32,7 +32,7 @@ extension EventRoutes {
         _ = try await tasks.state(for: call, about: key)
         try await streams.authorize(call.caller, at: call.origin.address, key)
         // Also for an event stream, whose status cannot report an error later.
-        var page = try await streams.page(of: key, from: cursor)
+        let page = try await streams.page(of: key, from: cursor)
         if call.accepts("text/event-stream"), call.head.method == .get {
             return try follow(key, after: page, from: streams, call)
         }
@@ -40,13 +40,17 @@ extension EventRoutes {
         let place = try sockets.openStream(for: call.caller)
         defer { withExtendedLifetime(place) {} }
         let deadline = ContinuousClock.now + .seconds(seconds)
-        // The client's next request reports what has ended the wait.
-        _ = try? await streams.follow(key, from: cursor, as: call.caller, at: call.origin.address) { next in
-            guard mayListen(call.caller) else { return false }
-            page = next
-            return !next.hasNews && ContinuousClock.now < deadline
+        let last = await streamWaits.run(limit: limits.sockets) { [self] in
+            var last = page
+            // The client's next request reports what has ended the wait.
+            _ = try? await streams.follow(key, from: cursor, as: call.caller, at: call.origin.address) { next in
+                guard mayListen(call.caller) else { return false }
+                last = next
+                return !next.hasNews && ContinuousClock.now < deadline
+            }
+            return last
         }
-        return .json(page.document)
+        return .json((last ?? page).document)
     }
 
     private func follow(_ key: TaskKey, after first: StreamPage, from streams: StreamReader, _ call: Call)

@@ -160,18 +160,20 @@ final class SocketGate: Sendable {
         private let gate: SocketGate
         private let caller: String?
         private let tokenCreator: String?
+        private let user: String?
         private let gauge: Gauge?
 
-        fileprivate init(_ gate: SocketGate, _ caller: String?, tokenCreator: String?, _ gauge: Gauge?) {
+        fileprivate init(_ gate: SocketGate, _ caller: String?, tokenCreator: String?, user: String?, _ gauge: Gauge?) {
             self.gate = gate
             self.caller = caller
             self.tokenCreator = tokenCreator
+            self.user = user
             self.gauge = gauge
             gauge?.add(1)
         }
 
         deinit {
-            gate.clients.withLock { $0.leave(caller, tokenCreator: tokenCreator) }
+            gate.clients.withLock { $0.leave(caller, tokenCreator: tokenCreator, user: user) }
             gauge?.add(-1)
         }
     }
@@ -191,14 +193,15 @@ final class SocketGate: Sendable {
             Int(cluster.state.conversationToken($0)?.spec.limits.connections ?? 0)
         }
         let token: (creator: String, limit: Int)? = limit.map { (principal.name, $0) }
-        if let refusal = clients.withLock({ $0.enter(caller, token: token) }) {
+        let user = token == nil && caller != nil ? principal.name : nil
+        if let refusal = clients.withLock({ $0.enter(caller, token: token, user: user) }) {
             var problem = problem(refusal)
             if let limit, refusal == .callerFull {
                 problem.detail = "the conversation token already has \(limit) connections"
             }
             throw problem
         }
-        return Place(self, caller, tokenCreator: token?.creator, gauge)
+        return Place(self, caller, tokenCreator: token?.creator, user: user, gauge)
     }
 
     private func arrive() throws(Problem) {
