@@ -23,7 +23,7 @@ x-node: &node
   stop_grace_period: 60s
   mem_limit: 4g
   ulimits: &limits
-    nofile: {soft: 16384, hard: 16384}
+    nofile: {soft: 65536, hard: 65536}
     nproc: 8192
   healthcheck:
     test: [CMD, amas, agents, list, --url, "http://127.0.0.1:8080", --token-file, /run/secrets/api-key]

@@ -23,6 +23,7 @@ write_haproxy_configuration() {
   # have long given up, and answer their checks behind them (chaos/drills/overload.yaml).
   local submissions=256
   local shed='{"type":"/problems/overloaded","title":"The cluster is overloaded","status":503,"detail":"too many submissions are under way; the request was not applied"}'
+  local crowd='{"type":"/problems/overloaded","title":"Too many visitors","status":503}'
   # A connection takes two descriptors; HAProxy refuses to start with more than it may open.
   connections=$(ulimit -Hn)
   [ "$connections" != unlimited ] && [ "$connections" -lt 40200 ] || connections=40200
@@ -54,10 +55,17 @@ defaults
   option http-buffer-request
   # Otherwise the kernel holds each piece of a streamed response for up to 200 ms.
   option http-no-delay
+  # Otherwise a node would hold a request whose client has gone.
+  option abortonclose
   default-server inter 250ms fastinter 100ms downinter 250ms fall 2 rise 1 observe layer4 error-limit 1 on-error mark-down
 
 frontend clients
   bind $listen
+  # Visitors leave a third of the connections to everybody else.
+  acl visitor req.hdr(Authorization) -m reg -i '^bearer +amas_chat_'
+  stick-table type integer size 1 store conn_cur
+  http-request track-sc1 int(1) if visitor
+  http-request return status 503 content-type application/problem+json string '$crowd' hdr Retry-After 5 hdr Access-Control-Allow-Origin * hdr Connection close if visitor { sc1_conn_cur gt $((connections * 2 / 3)) }
   default_backend nodes
 
 backend nodes
