@@ -43,3 +43,13 @@ def test_a_cancellation_spares_only_detached_children(queue):
     run.finish("cancelled", run.marks["spawn attached"])
     queue.client.send(run.marks["spawn detached"], "note", True)
     run.finish("completed", run.marks["spawn detached"])
+
+
+def test_cancelling_a_failed_parent_cancels_its_children(queue):
+    queue.start("parent", "child")
+    # The second entry makes the parent fail once it has started the first child.
+    children = [{"label": "idle", "waits": True}, None]
+    run = queue.new_run().submit("parent", {"type": queue.agent_id("child"), "children": children})
+    run.finish("failed")
+    queue.client.cancel(run.id)
+    run.finish("cancelled", run.marks["spawn idle"])

@@ -90,19 +90,22 @@ class MemoryCluster:
         return min((moment for moment in deadlines if moment > self.now), default=math.inf)
 
     def cancel(self, task: MemoryTask) -> None:
+        """Also cancels the children of a task that has finished."""
         with self.changed:
-            if task.finished_sequence or task.is_cancelling:
-                return
-            if task.claims and (grace := task.definition.get("cancel_grace_seconds")):
-                task.grace_deadline = self.now + grace
-                if task.retry_deadline < math.inf:
-                    task.retry_deadline = self.now
-                self.review(task)
-            else:
-                self.finish(task, "cancelled", "the task was cancelled")
+            if not task.finished_sequence and not task.is_cancelling:
+                self._start_cancellation(task)
             for child in task.children.values():
                 if not child.is_detached:
                     self.cancel(child)
+
+    def _start_cancellation(self, task: MemoryTask) -> None:
+        if task.claims and (grace := task.definition.get("cancel_grace_seconds")):
+            task.grace_deadline = self.now + grace
+            if task.retry_deadline < math.inf:
+                task.retry_deadline = self.now
+            self.review(task)
+        else:
+            self.finish(task, "cancelled", "the task was cancelled")
 
     def claim(self) -> MemoryTask:
         task = self.queue.popleft()
