@@ -1,4 +1,6 @@
 import Access
+import Glibc
+import NIOCore
 import Orchestration
 import Synchronization
 import Telemetry
@@ -21,6 +23,14 @@ package final class ReaderMemory: Sendable {
     deinit {
         let bytes = held.withLock { $0 }
         context.condition.readerBytes.withLock { $0.release(bytes, of: owner) }
+    }
+
+    /// The kernel would otherwise take up to 4 MiB for a reader that has stalled. This limits only the bytes that are
+    /// not yet sent, so a distant reader is not slowed.
+    static func limitKernelBuffer(of socket: any Channel) {
+        let unsentBytes = ChannelOptions.tcpOption(NIOBSDSocket.Option(rawValue: TCP_NOTSENT_LOWAT))
+        // If the option cannot be set, the connection has closed.
+        _ = socket.setOption(unsentBytes, value: SocketOptionValue(2 * pieceBytes))
     }
 
     /// Returns false if the token's share does not cover this total.

@@ -90,6 +90,9 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
         }
         if event is VisitorReads {
             isForVisitor = true
+            if let socket = isStream ? context.channel.parent : context.channel {
+                ReaderMemory.limitKernelBuffer(of: socket)
+            }
             promise?.succeed()
             return
         }
