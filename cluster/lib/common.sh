@@ -206,7 +206,7 @@ swift_build() {
 # The times are those of docs/contributing.md. usage: announce_build WHAT debug|release
 announce_build() {
   local minutes=10
-  [ "$2" = debug ] || minutes=35
+  [ "$2" = debug ] || minutes=20
   step "building $1 ($2); on two cores, a first build takes about $minutes minutes"
 }
 
