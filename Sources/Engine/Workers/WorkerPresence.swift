@@ -66,6 +66,8 @@ package final class WorkerPresence: Sendable {
         var seen: [Worker: ContinuousClock.Instant] = [:]
         /// Workers that have stopped asking but hold a lease, as those without a free slot do.
         var busy: Set<Worker> = []
+        /// When every node has had the time to report to this one.
+        var completeAt: ContinuousClock.Instant?
     }
 
     private static let interval: Duration = .seconds(1)
@@ -90,6 +92,12 @@ package final class WorkerPresence: Sendable {
     package func claimEnds(_ worker: Worker) { state.withLock { $0.claims[worker, default: 0] -= 1 } }
 
     package func workers(tenant: String) -> [Worker] { state.withLock { $0.seen.keys.filter { $0.tenant == tenant } } }
+
+    /// A node that has just started knows no workers, so a list waits for the first reports.
+    package func waitUntilComplete() async {
+        guard let deadline = state.withLock({ $0.completeAt }), deadline > .now else { return }
+        try? await Task.sleep(until: deadline)
+    }
 
     /// The jobs that each idle or busy worker can run, by queue.
     package func filters(tenant: String, in clusterState: ClusterState) -> [String: [JobFilter]] {
@@ -161,6 +169,7 @@ package final class WorkerPresence: Sendable {
     }
 
     package func run() async {
+        state.withLock { $0.completeAt = .now + Self.interval * 1.25 }
         cluster.subscribe(.workers) { [weak self] _, bytes in
             let workers = (try? AgentJSON.decode([Worker].self, from: bytes)) ?? []
             self?.state.withLock { state in

@@ -134,6 +134,7 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
     }
 
     private func listQueues(_ call: Call) async throws(Problem) -> Answer {
+        await presence.waitUntilComplete()
         let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
         let workers = workers(of: call.tenant, in: state)
         let filters = presence.filters(tenant: call.tenant, in: state)
@@ -166,6 +167,7 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
     }
 
     private func listWorkers(_ call: Call) async throws(Problem) -> Answer {
+        await presence.waitUntilComplete()
         let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
         let access = QueueAccess(call.caller, in: state)
         var shown: [LiveWorker] = []

@@ -5,6 +5,7 @@ import json
 import os
 import uuid
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -78,6 +79,21 @@ def test_a_version_without_workers_is_reported(cluster: Cluster, queue: RawQueue
     assert progress(cluster, task_id)["waiting"]["message"] == f"There is no worker for {queue.name} with version gone."
     eventually(lambda: queue.metric("amas_queue_version_steps", version="gone", state="queued") == [1] * 3, "metrics")
     assert queue.metric("amas_queue_version_workers", version="gone") == [0] * 3
+
+
+@pytest.mark.three_nodes
+def test_a_node_that_has_just_started_lists_the_workers_of_other_nodes(cluster: Cluster, queue: RawQueue) -> None:
+    claim = {"queues": [queue.name], "worker": "idle", "protocol": 2, "version": "v1"}
+    with ThreadPoolExecutor(1) as pool:
+        url = cluster.node_url("node1")
+        pool.submit(cluster.send, "POST", "/api/v1/work/claim", claim, headers={"Prefer": "wait=30"}, url=url)
+        eventually(lambda: "v1" in queue.versions(), "the worker")
+        with node_fault(cluster, "node2", "kill"):
+            pass
+        listed = cluster.send("GET", f"/api/v1/queues/{queue.name}/versions", url=cluster.node_url("node2"))
+        # The step ends the claim.
+        queue.submit()
+    assert [(entry["version"], entry["workers"]) for entry in listed.json["versions"]] == [("v1", 1)]
 
 
 def test_a_dry_replay_can_only_read(cluster: Cluster, queue: RawQueue) -> None:

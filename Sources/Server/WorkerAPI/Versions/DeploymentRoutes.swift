@@ -51,6 +51,7 @@ package struct DeploymentRoutes: RouteGroup, RequestHandler {
     }
 
     private func list(_ call: Call) async throws(Problem) -> Answer {
+        await presence.waitUntilComplete()
         let state = try await newest()
         let versions = versions(of: try visibleQueue(call, in: state), call, in: state)
         guard !versions.entries.isEmpty || state.workerQueues(tenant: call.tenant).contains(versions.queue) else {
