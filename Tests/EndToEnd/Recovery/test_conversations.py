@@ -210,9 +210,10 @@ def test_the_doctor_finds_an_unreadable_conversation_whichever_node_leads(cluste
     chat = Chat(cluster)
     chat.turn("old")
     await_eviction(cluster)
+    rows = rows_of(chat)
     flip_last_bit = f"""
         UPDATE conversation_rows SET data = set_byte(data, length(data) - 1, get_byte(data, length(data) - 1) # 1)
-        WHERE {rows_of(chat)}"""
+        WHERE {rows}"""
     cluster.psql("-c", flip_last_bit)
     chat.post("new")
     eventually(lambda: metric(cluster, "conversations_unreadable") == 1, "the failed load")
@@ -220,6 +221,7 @@ def test_the_doctor_finds_an_unreadable_conversation_whichever_node_leads(cluste
     assert "1 conversation with unreadable rows" in execute(cluster.amas, "doctor", env=environment, exit_codes=[3])
     chat.api("DELETE", chat.path)
     eventually(lambda: metric(cluster, "conversations_unreadable") == 0, "the end of the fault")
+    eventually(lambda: not cluster.psql("-c", f"SELECT 1 FROM conversation_rows WHERE {rows}"), "the erasure")
 
 
 def test_rows_are_sealed_and_follow_a_rotation_of_the_key(cluster):

@@ -20,13 +20,12 @@ from harness import NODES, eventually, free_port_range, running_cluster, unique
 
 SEEDS = range(12 if os.environ["TEST_ALL"] == "yes" else 2)
 # The last test spends what the others leave of this.
-CLUSTER_BUDGET = 9 * len(SEEDS)
+CLUSTER_BUDGET = 8 * len(SEEDS)
 CALLS_AT_ONCE = 48
 MOST_WAVES = 100
 
 
-@pytest.fixture(scope="module")
-def cluster():
+def cluster_with_vendor():
     until_midnight = 86_400 - time.time() % 86_400
     if until_midnight < 90 * len(SEEDS):
         time.sleep(until_midnight)
@@ -46,6 +45,11 @@ def cluster():
             running.vendor = vendor
             yield running
         vendor.shutdown()
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    yield from cluster_with_vendor()
 
 
 def new_seed(draw):
@@ -201,49 +205,58 @@ class Chat:
         self.worker.send("POST", "/api/v1/work/complete", {"lease": lease, "error": {"message": "x", "retry": False}})
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("holder", ["token", "key"])
-def test_a_budget_holds_through_stops_lost_leases_and_node_kills(cluster, alice, key, holder, seed):
-    draw = random.Random(f"interruptions {holder} {seed}")
-    budget = round(draw.uniform(0.15, 0.25), 2)
-    if holder == "key":
-        key.limit(daily_usd=budget)
-    chat = Chat(key, alice, budget_usd=budget if holder == "token" else 100)
-    vendor, burst = cluster.vendor, unique("burst")
-    vendor.released.clear()
-    events = [draw.choice(["stop", "lose"]), "kill"] + draw.choices(["stop", "lose"], k=40)
-    with ThreadPoolExecutor(len(events)) as pool:
-        try:
-            for event in events:
-                if not (lease := chat.next_lease()):
-                    break
-                node = draw.choice(NODES[1:])
-                calls = len(vendor.bill(burst))
-                arguments = f"{MODELS[1]}-1", f"{burst} {new_seed(draw)} hold", {"X-Amas-Timeout": "4"}, node
-                call = pool.submit(key.with_token(lease).chat, *arguments, max_tokens=1500)
-                eventually(lambda call=call, calls=calls: call.done() or len(vendor.bill(burst)) > calls, "the call")
-                if call.done() and call.result().status == 429:
-                    break
-                if event == "kill":
-                    # A key's budget may miss the last 100 ms before a crash.
-                    time.sleep(0.3)
-                    cluster.stop(node, signal.SIGKILL)
-                    cluster.up()
-                if event == "lose":
-                    chat.lose(lease)
+class TestInterruptions:
+    @pytest.fixture(scope="class")
+    @classmethod
+    def cluster(cls):
+        """The ledger lacks a killed node's calls, and the last test compares it with the shared cluster's budget."""
+        yield from cluster_with_vendor()
+
+    @pytest.mark.parametrize("seed", SEEDS)
+    @pytest.mark.parametrize("holder", ["token", "key"])
+    def test_a_budget_holds_through_stops_lost_leases_and_node_kills(self, cluster, alice, key, holder, seed):
+        draw = random.Random(f"interruptions {holder} {seed}")
+        budget = round(draw.uniform(0.15, 0.25), 2)
+        if holder == "key":
+            key.limit(daily_usd=budget)
+        chat = Chat(key, alice, budget_usd=budget if holder == "token" else 100)
+        vendor, burst = cluster.vendor, unique("burst")
+        vendor.released.clear()
+        events = [draw.choice(["stop", "lose"]), "kill"] + draw.choices(["stop", "lose"], k=40)
+        with ThreadPoolExecutor(len(events)) as pool:
+            try:
+                for event in events:
+                    if not (lease := chat.next_lease()):
+                        break
+                    node = draw.choice(NODES[1:])
+                    calls = len(vendor.bill(burst))
+                    arguments = f"{MODELS[1]}-1", f"{burst} {new_seed(draw)} hold", {"X-Amas-Timeout": "4"}, node
+                    call = pool.submit(key.with_token(lease).chat, *arguments, max_tokens=1500)
+                    eventually(
+                        lambda call=call, calls=calls: call.done() or len(vendor.bill(burst)) > calls, "the call"
+                    )
+                    if call.done() and call.result().status == 429:
+                        break
+                    if event == "kill":
+                        # A key's budget may miss the last 100 ms before a crash.
+                        time.sleep(0.3)
+                        cluster.stop(node, signal.SIGKILL)
+                        cluster.up()
+                    if event == "lose":
+                        chat.lose(lease)
+                    else:
+                        chat.stop()
                 else:
-                    chat.stop()
-            else:
-                pytest.fail("the budget has refused no call")
-        finally:
-            vendor.released.set()
-    eventually(lambda: not vendor.running, "the vendor's last call")
-    charges = [charge.dollars for charge in vendor.bill(burst).values()]
-    assert len(charges) >= 3
-    if holder == "token":
-        assert sum(charges) <= budget + max(charges)
-    else:
-        assert_within(budget, charges)
+                    pytest.fail("the budget has refused no call")
+            finally:
+                vendor.released.set()
+        eventually(lambda: not vendor.running, "the vendor's last call")
+        charges = [charge.dollars for charge in vendor.bill(burst).values()]
+        assert len(charges) >= 3
+        if holder == "token":
+            assert sum(charges) <= budget + max(charges)
+        else:
+            assert_within(budget, charges)
 
 
 def test_a_failed_attempt_is_added_to_its_task_once(alice):
