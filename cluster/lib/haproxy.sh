@@ -61,7 +61,7 @@ defaults
 
 frontend clients
   bind $listen
-  # Visitors leave a third of the connections to everybody else.
+  # Visitors leave a third of the connections to other clients.
   acl visitor req.hdr(Authorization) -m reg -i '^bearer +amas_chat_'
   stick-table type integer size 1 store conn_cur
   http-request track-sc1 int(1) if visitor
