@@ -15,6 +15,8 @@ package enum WorkerOutcome: Sendable {
     case error(message: String, mayRetry: Bool, retryMilliseconds: UInt64?)
     /// The replay has left the stored path, so another attempt would too.
     case diverged(message: String)
+    /// The function of this checkpoint may have had its effect, and must not run twice. A user decides.
+    case outcomeUnknown(checkpoint: String, message: String)
     /// The worker stops; another one continues at once.
     case release
 
@@ -30,6 +32,10 @@ package enum WorkerOutcome: Sendable {
         case .diverged(let message):
             report = StepRunner.failed(message, after: 0)
             report.failure?.reasonCode = .diverged
+        case .outcomeUnknown(let checkpoint, let message):
+            report = StepRunner.failed(message, after: 0)
+            report.failure?.reasonCode = .outcomeUnknown
+            report.failure?.subject = checkpoint
         case .error(let message, let mayRetry, let delay):
             report = StepRunner.failed(message, after: 0)
             if job.record.lease.isOverBudget {

@@ -12,7 +12,13 @@ import Workers
 
 /// All that a worker needs to run a step, or to continue it.
 struct JobDocument {
-    private static let newestFeatures = ["divergence", "tool_spans", "flush"]
+    private static let featureVersions = [
+        (name: "divergence", since: ClusterState.workerVersionsSince),
+        (name: "tool_spans", since: ClusterState.workerVersionsSince),
+        (name: "flush", since: ClusterState.workerVersionsSince),
+        (name: "once", since: ClusterState.onceCheckpointsSince),
+        (name: "tool_call_ids", since: ClusterState.onceCheckpointsSince),
+    ]
 
     private let job: JobView
     /// Nil in an export.
@@ -43,18 +49,22 @@ struct JobDocument {
         }
         deadline = state.deadlineWall(of: record).map { WallTime(unsigned: $0) }
         instructions = state.instructions(ofStep: job.record.step, of: job.task)
-        features = state.supportsWorkerVersions ? Self.newestFeatures : []
+        features = Self.features(in: state)
         budgetLeft = state.remainingBudget(of: key)?.left
         let hasNotes =
             record.stream.parts > 0 && !state.streamNotes(ofStep: job.record.step, of: key, in: 0..<1).isEmpty
         hasCheckpoints = hasNotes || (record.checkpoints > 0 && state.hasCheckpoints(key, step: job.record.step))
     }
 
+    private static func features(in state: ClusterState) -> [String] {
+        featureVersions.filter { $0.since <= state.machineVersion }.map(\.name)
+    }
+
     /// Turns the job of a record into the run of a backtest.
     mutating func describe(_ backtest: BacktestRecord, _ record: RecordedStep, in live: ClusterState) {
         self.backtest = (id: backtest.name, modelCheckpoints: record.modelCheckpoints)
         agent = live.agent(tenant: backtest.tenant, id: backtest.spec.agent)?.record.spec
-        features = Self.newestFeatures
+        features = Self.features(in: live)
         var tested = Instructions()
         tested.prompt = backtest.spec.prompt
         tested.model = backtest.spec.model

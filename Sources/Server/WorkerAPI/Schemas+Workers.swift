@@ -84,6 +84,7 @@ extension Schemas {
             "lease": lease, "name": checkpointName, "value": anything, "error": ["type": "object"],
             "pending": ["const": true], "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
             "ended": leaseSeconds, "tool": checkpointName, "cancel_child": text(1...Limits.version1.identifierBytes),
+            "tool_call_id": checkpointName, "once": word(["started", "unknown"]),
         ], required: ["lease", "name"], isClosed: true,
         others: ["oneOf": [["required": ["value"]], ["required": ["error"]], ["required": ["pending"]]]])
 
@@ -99,6 +100,7 @@ extension Schemas {
             optional: [
                 "value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean,
                 "discarded": boolean, "follows_dropped_message": boolean,
+                "once": word(["started", "unknown", "settled"]),
             ]))
 
     static let notedParts = list(of: record(["name": string, "note": string]))
@@ -183,6 +185,7 @@ extension Schemas {
                     "message": text(1...WorkRoutes.outputBytes), "retry": ["type": "boolean", "default": true],
                     "retry_after_seconds": ["type": "number", "minimum": 0, "maximum": 86_400],
                     "traceback": text(0...WorkRoutes.outputBytes), "diverged": boolean,
+                    "outcome_unknown": checkpointName,
                     "forget": [
                         "type": "array", "items": checkpointName,
                         "maxItems": .integer(Int64(Limits.version1.forgottenErrors)),

@@ -23,7 +23,10 @@ extension WorkRoutes {
     func checkpoint(_ call: Call) async throws(Problem) -> Answer { try await checkpoint(call, isBatched: false) }
 
     func checkpoint(_ call: Call, isBatched: Bool) async throws(Problem) -> Answer {
-        let known = ["lease", "name", "value", "error", "pending", "call", "started", "ended", "tool", "cancel_child"]
+        let known = [
+            "lease", "name", "value", "error", "pending", "call", "started", "ended", "tool", "tool_call_id",
+            "cancel_child", "once",
+        ]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value", "error"])
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
@@ -32,11 +35,15 @@ extension WorkRoutes {
         var details = Self.details(of: body, &fields)
         let times = (started: fields.secondsOfLease("started"), ended: fields.secondsOfLease("ended"))
         let tool = fields.text("tool", 1...Limits.version1.checkpointNameBytes)
+        let toolCallID = fields.text("tool_call_id", 1...Limits.version1.checkpointNameBytes)
         let child = fields.text("cancel_child", 1...Limits.version1.identifierBytes)
         if child != nil, details.contentCode != .value { fields.refuse("cancel_child", "needs a value") }
         try fields.check()
         let step = try await lease(text, call)
         let job = step.job
+        if details.onceCode != .unspecified {
+            try cluster.state.require(version: ClusterState.onceCheckpointsSince, for: "once")
+        }
         if let child {
             try cluster.state.require(version: ClusterState.agentControlSince, for: "cancel_child")
             try await Problem.reporting { try await step.requireChild(child) }
@@ -66,7 +73,9 @@ extension WorkRoutes {
         let isStored = try await Problem.reporting {
             try await step.store(Array(content), as: command, counting: checkpoints)
         }
-        if let tool, endsTool, isStored { job.recordSpan(ofTool: tool, details) }
+        if let tool, endsTool, isStored {
+            job.recordSpan(ofTool: tool, callID: toolCallID, details, in: cluster.state)
+        }
         return .json { json in
             json.field("name", command.name)
             json.field("value", raw: nil)
@@ -89,6 +98,12 @@ extension WorkRoutes {
         if let isPending = fields.flag("pending") {
             details.contentCode = .pending
             if !isPending { fields.refuse("pending", "must be true") }
+        }
+        switch (fields.text("once", 1...Limits.version1.identifierBytes), details.contentCode) {
+        case (nil, _): break
+        case ("started", .pending): details.onceCode = .started
+        case ("unknown", .error): details.onceCode = .unknown
+        default: fields.refuse("once", "must be started with pending, or unknown with an error")
         }
         switch ["value", "error", "pending"].count(where: { body[$0] != nil }) {
         case 0: fields.require("value")
@@ -167,6 +182,12 @@ extension CheckpointView {
         json.field("sequence", record.sequence)
         if record.isDiscarded { json.field("discarded", true) }
         if record.followsDroppedMessage { json.field("follows_dropped_message", true) }
+        switch details.onceCode {
+        case .started: json.field("once", "started")
+        case .unknown: json.field("once", "unknown")
+        case .settled: json.field("once", "settled")
+        case .unspecified, .UNRECOGNIZED: break
+        }
         switch details.contentCode {
         case .value where content == nil: json.field("value_bytes", max(record.value.length, details.file.length))
         case .value: json.field("value", raw: content)

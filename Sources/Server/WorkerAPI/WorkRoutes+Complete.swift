@@ -34,6 +34,12 @@ extension WorkRoutes {
             if case .failure(.diverged, _, _) = completion {
                 try cluster.state.require(version: ClusterState.workerVersionsSince, for: "error.diverged")
             }
+            // Otherwise no resume could continue the task.
+            if case .failure(.outcomeUnknown(let name, _), _, _) = completion,
+                step.checkpoint(named: name)?.canBeSettled != true
+            {
+                throw .invalid("error.outcome_unknown", "must name a checkpoint that was stored with once: unknown")
+            }
             if let replay = body["replay"], step.job.backtestPlace != nil {
                 try await completeRun(step, with: runReport(replay, completion))
                 return Answer(status: 204)
@@ -107,7 +113,7 @@ extension WorkRoutes {
     }
 
     private func failure(_ error: JSONNode) throws(Problem) -> LeasedStep.Completion {
-        let known = ["message", "retry", "retry_after_seconds", "traceback", "forget", "diverged"]
+        let known = ["message", "retry", "retry_after_seconds", "traceback", "forget", "diverged", "outcome_unknown"]
         var fields = try error.fields(known, at: "error")
         let message = fields.requiredText("message", 1...Self.outputBytes)
         let (mayRetry, seconds) = (fields.flag("retry") ?? true, fields.number("retry_after_seconds", 0...86_400))
@@ -115,7 +121,12 @@ extension WorkRoutes {
         let bounds = Limits.version1
         let forgotten = fields.texts("forget", 1...bounds.checkpointNameBytes, atMost: bounds.forgottenErrors)
         let hasDiverged = fields.flag("diverged") ?? false
+        let unknown = fields.text("outcome_unknown", 1...bounds.checkpointNameBytes)
         try fields.check(within: "error")
+        if let unknown {
+            let failure = WorkerOutcome.outcomeUnknown(checkpoint: unknown, message: redact(message))
+            return .failure(failure, traceback: traceback, forgotten: forgotten ?? [])
+        }
         if hasDiverged {
             // The stored errors stay too, so that a resume finds the step as it was.
             return .failure(.diverged(message: redact(message)), traceback: traceback, forgotten: [])

@@ -140,3 +140,23 @@ def test_the_tasks_of_an_error_group_are_resumed_and_failures_are_reported(page,
     assert sorted((job["task_id"], job["attempt"]) for job in jobs) == [(task, 2) for task in sorted(tasks)]
     for job in jobs:
         worker.complete(job, result=None)
+
+
+def test_an_unknown_outcome_is_settled_in_the_inbox(page, cluster):
+    cluster.api("POST", "/agents", {"name": "mailing", "queue": "mailing"})
+    task = cluster.submit("Welcome mail", task_type="mailing", parameters={})
+    worker = Worker(cluster, "mailing", "mailing-1")
+    job = worker.claim(protocol=3)
+    error = {"type": "OutcomeUnknown", "message": "unknown", "arguments": {"to": "<b>ada</b>"}}
+    worker.call("checkpoint", {"lease": job["lease"], "name": "mail", "error": error, "once": "unknown"})
+    worker.complete(job, error={"message": "unknown", "retry": False, "outcome_unknown": "mail"})
+
+    log_in(page, "/ui/inbox", "manager")
+    expect(page.get_by_role("main")).to_contain_text("<b>ada</b>")
+    page.get_by_role("button", name="It happened").click()
+    page.get_by_role("dialog").get_by_label("Value").fill("receipt 7")
+    page.get_by_role("dialog").get_by_role("button", name="Resume").click()
+    job = worker.claim(protocol=3)
+    (stored,) = worker.call("checkpoints", {"lease": job["lease"]})["checkpoints"]
+    assert (job["task_id"], stored["once"], stored["value"]) == (task, "settled", "receipt 7")
+    worker.complete(job, result=None)

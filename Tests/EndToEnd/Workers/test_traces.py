@@ -87,6 +87,18 @@ def test_a_tool_has_a_span_when_it_runs_and_none_when_it_is_replayed(cluster, cl
     assert {tool["gen_ai.tool.name"]: tool.get("error.type") for tool in tools} == {"search": None, "parse": "failed"}
 
 
+def test_the_turns_of_a_conversation_share_its_id(cluster, serve):
+    def conversation_id(key):
+        headers = {"traceparent": f"00-{uuid.uuid4().hex}-{'1' * 16}-01"}
+        path = f"/api/v1/agents/{agent}/conversations/{key}/messages"
+        reply = cluster.send("POST", path, {"value": "hi"}, headers=headers)
+        (span,) = await_spans(cluster, reply.require_success("send").json["task_id"], "invoke_agent", 1)
+        return span["gen_ai.conversation.id"]
+
+    agent = serve(lambda ctx: ctx.message, {"conversation": True})
+    assert conversation_id("a") == conversation_id("a") != conversation_id("b")
+
+
 def test_the_task_of_a_schedule_starts_a_trace(cluster, queue):
     task = {"title": "t", "task_type": queue.name}
     schedule = cluster.api("POST", "/schedules", {"name": queue.name, "every_seconds": 1, "task": task})

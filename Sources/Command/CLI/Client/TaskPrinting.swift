@@ -108,10 +108,18 @@ enum TaskPrinting {
         return [text, message].filter { !$0.isEmpty }.joined(separator: ": ")
     }
 
-    /// What to do about a task whose replay has left the stored path.
-    static func divergenceHint(_ task: JSONValue) -> String? {
-        guard task["error_details"]?["reason"] == "diverged" else { return nil }
+    /// What to do about a task whose replay has left the stored path, or has found an unknown outcome.
+    static func failureHint(_ task: JSONValue) -> String? {
         let id = plain(task["task_id"])
+        if task["error_details"]?["reason"] == "outcome_unknown" {
+            let name = "'\(plain(task["error_details"]?["subject"]).replacing("'", with: "'\\''"))'"
+            return """
+                Check whether the effect has happened. The call's arguments are in: amas task explain \(id)
+                  It has happened: amas task resume \(id) --happened=\(name) --value JSON
+                  It has not:      amas task resume \(id) --run-again=\(name)
+                """
+        }
+        guard task["error_details"]?["reason"] == "diverged" else { return nil }
         return """
             The worker's code does not match what this task has stored. Its checkpoints and messages are kept.
               Continue it on code that matches: amas task resume \(id) --worker-version VERSION
@@ -178,7 +186,7 @@ enum TaskPrinting {
         } else if let data = task["result"]?["data"], data != .null {
             text += "\n\n" + json(data)
         }
-        if let hint = divergenceHint(task) { text += "\n\n" + hint }
+        if let hint = failureHint(task) { text += "\n\n" + hint }
         if isWaiting(task) { text += reports(task).map { "\n\n" + $0 }.joined() }
         return text
     }

@@ -37,7 +37,7 @@ extension TaskCommand {
                 events: events?["events"]?.arrayValue ?? [], journal: journal, showsAll: full)
             Terminal.output(timeline.text)
             await TaskReport(task: task, client: client).printFailedChildren()
-            if let hint = TaskPrinting.divergenceHint(task) { notes.append("\n\(hint)") }
+            if let hint = TaskPrinting.failureHint(task) { notes.append("\n\(hint)") }
             for note in notes { Terminal.error(note) }
         }
     }

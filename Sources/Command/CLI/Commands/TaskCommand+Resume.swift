@@ -13,6 +13,8 @@ extension TaskCommand {
                 cannot be resumed is reported, the others are still resumed, and the exit code is 1. With -o json, the \
                 outcome of each task is one line.
 
+                A task that has failed with outcome_unknown needs its ID, and --happened or --run-again.
+
                 Selected turns of one conversation are resumed in order, each when the one before has finished. The \
                 command gives up on them if it could resume none within --timeout, and can then be repeated.
                 """)
@@ -24,7 +26,8 @@ extension TaskCommand {
             help: ArgumentHelp(
                 "Discard this checkpoint and the later ones, so that their functions run again.", valueName: "name"))
         var from: String?
-        @Option(help: "The step of --from, if the plan has several.") var step: String?
+        @OptionGroup var settlement: SettlementOptions
+        @Option(help: "The step of the named checkpoint, if the plan has several.") var step: String?
         @Option(help: ArgumentHelp("Continue on the workers of this version.", valueName: "version"))
         var workerVersion: String?
         @Option(help: "New total budget for model calls, in US dollars.", transform: Double.dollars)
@@ -48,7 +51,12 @@ extension TaskCommand {
                 throw ValidationError("give either task IDs or options that select tasks, not both")
             }
             if !dropMessage.isEmpty, ids.count != 1 { throw ValidationError("--drop-message needs one task ID") }
-            if step != nil, from == nil { throw ValidationError("--step needs --from") }
+            if settlement.json != nil, ids.count != 1 {
+                throw ValidationError("--happened and --run-again need one task ID")
+            }
+            if step != nil, from == nil, settlement.json == nil {
+                throw ValidationError("--step needs --from, --happened or --run-again")
+            }
         }
 
         func run() async throws {
@@ -132,6 +140,7 @@ extension TaskCommand {
             if let budgetUsd { body["budget_usd"] = .number(budgetUsd) }
             if !dropMessage.isEmpty { body["drop_messages"] = .array(dropMessage.map(JSONValue.string)) }
             if let from { body["from"] = .string(from) }
+            if let settle = settlement.json { body["settle"] = settle }
             if let step { body["step"] = .string(step) }
             if let workerVersion { body["version"] = .string(workerVersion) }
             var headers = [HTTPHeader("idempotency-key", UUID().uuidString)]

@@ -101,7 +101,8 @@ struct JournalRows {
             let size = Terminal.size(Int(clamping: entry.value["value_bytes"]?.integerValue ?? 0))
             value = "start of the value (\(size)): \(shortened(entry["value_preview"]))"
         }
-        return entry.row("checkpoint \(entry["name"]) \(entry["status"])\(entry.after)", [value, entry.error])
+        let details = [value, labelled("arguments", entry.value["arguments"]), entry.error]
+        return entry.row("checkpoint \(entry["name"]) \(entry["status"])\(entry.after)", details)
     }
 
     private func modelCall(_ entry: Entry) -> TimelineRow {
@@ -175,7 +176,10 @@ struct JournalRows {
     }
 
     private func resume(_ entry: Entry) -> TimelineRow {
-        let start = entry["name"].isEmpty ? "" : " from \(entry["name"])"
+        let settlements = ["happened": "has happened", "run_again": "runs again"]
+        let start =
+            settlements[entry["settled"]].map { ": \(entry["name"]) \($0)" }
+            ?? (entry["name"].isEmpty ? "" : " from \(entry["name"])")
         let discarded = ["", "0"].contains(entry["discarded"]) ? "" : "discarded: \(entry["discarded"])"
         return entry.row("resumed by \(entry["resumed_by"])\(start)", [discarded])
     }

@@ -17,7 +17,7 @@ extension ClusterState {
             let place = CheckpointKey(key, step: command.holder.step, name: command.name)
             let isPending = command.details.contentCode == .pending
             let known = tables.checkpoints[place]
-            if let known, isPending || known.details.contentCode != .pending { return .done(count: 0) }
+            if let known, !command.details.replaces(known) { return .done(count: 0) }
             // Values can go to the file store, so they leave an eighth of the room to errors and approval requests.
             if command.hasDetails, command.details.contentCode == .value, !command.value.isEmpty,
                 command.value.length.addingSaturated(record.checkpointBytes) > limits.checkpointBytesPerTask / 8 * 7
@@ -36,6 +36,9 @@ extension ClusterState {
             checkpoint.replacesWait = supportsBatches && known?.hasWait == true && !checkpoint.hasWait
             if keepsJournal {
                 checkpoint.details = command.details
+                if command.details.onceCode == .unspecified {
+                    checkpoint.details.onceCode = known?.details.onceCode ?? .unspecified
+                }
                 if checkpoint.details.endedWall == 0, !isPending { checkpoint.details.endedWall = entry.wallTime }
                 stamp(&checkpoint, ofStep: command.holder.step, key, &record, spec)
             }
@@ -145,7 +148,7 @@ extension ClusterState {
     }
 
     func isValid(_ details: CheckpointDetails, with value: Payload) -> Bool {
-        guard details.call.utf8.count <= limits.callBytes else { return false }
+        guard details.call.utf8.count <= limits.callBytes, details.hasValidOnceCode else { return false }
         switch details.contentCode {
         case .value:
             let file = details.file
@@ -192,19 +195,23 @@ extension ClusterState {
         for name in names where name.utf8.count <= limits.checkpointNameBytes {
             let place = CheckpointKey(key, step: step, name: name)
             guard let error = tables.checkpoints[place], error.details.contentCode == .error else { continue }
+            // Only a user can decide that the function runs again.
+            guard error.details.onceCode != .unknown else { continue }
             noteRetriedError(error, named: name, ofStep: step, key, &record)
             discardContent(at: place, of: &record)
         }
     }
 
     /// A call that the worker can recognise keeps its name, and so its idempotency key.
+    /// - Parameter repeatsOnce: false if a function that must not run twice still counts as started.
     mutating func discardContent(
         at place: CheckpointKey, of record: inout TaskRecord, isResuming: Bool = false,
-        followsDroppedMessage: Bool = false
+        followsDroppedMessage: Bool = false, repeatsOnce: Bool = true
     ) {
         guard let known = tables.checkpoints[place] else { return }
         if known.hasMessage { enqueue(known.message, value: known.value, place.task, &record) }
-        guard !known.details.call.isEmpty else {
+        let staysStarted = !repeatsOnce && known.details.onceCode != .unspecified
+        guard !known.details.call.isEmpty || staysStarted else {
             return removeCheckpoint(place, of: &record)
         }
         var pending = CheckpointRecord()
@@ -213,6 +220,7 @@ extension ClusterState {
         pending.followsDroppedMessage = followsDroppedMessage || known.followsDroppedMessage
         pending.details.contentCode = .pending
         pending.details.call = known.details.call
+        if staysStarted { pending.details.onceCode = .started }
         if known.hasWait, known.wait.outcomeCode == .undecided {
             pending.wait = known.wait
             if isResuming, known.wait.hasApproval { pending.wait.approval.clearDecision() }
@@ -245,9 +253,18 @@ extension ClusterState {
 }
 
 extension CheckpointDetails {
+    /// An outcome fills a pending name. So does the reservation of a function that must not run twice, unless the name
+    /// already has one.
+    fileprivate func replaces(_ known: CheckpointRecord) -> Bool {
+        guard known.details.contentCode == .pending else { return false }
+        let startsOnce = onceCode == .started && known.details.onceCode == .unspecified && !known.hasWait
+        return contentCode != .pending || startsOnce
+    }
+
     /// A worker of protocol 1 knows neither errors nor files, and may number repeated names differently.
     func needsProtocolTwo(under name: String) -> Bool {
         contentCode == .error || hasFile && !hasModelCaller || !call.isEmpty && name.utf8.contains(UInt8(ascii: "#"))
+            || onceCode != .unspecified
     }
 }
 

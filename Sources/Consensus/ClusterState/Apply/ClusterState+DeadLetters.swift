@@ -63,7 +63,7 @@ extension FailureReason {
     /// The task itself may be sound: another run could end well, once somebody has looked.
     public var isDeadLetter: Bool {
         switch self {
-        case .deadline, .maxAttempts, .poison: true
+        case .deadline, .maxAttempts, .poison, .outcomeUnknown: true
         case .agentsFailed, .dependencyFailed, .budget, .rejected, .internal, .diverged, .stateLost: false
         }
     }

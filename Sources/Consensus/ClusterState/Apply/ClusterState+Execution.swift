@@ -178,7 +178,8 @@ extension ClusterState {
 
     func isBounded(_ failure: Failure) -> Bool {
         if case .UNRECOGNIZED = failure.reasonCode { return false }
-        return failure.message.utf8.count <= limits.messageBytes && failure.subject.utf8.count <= limits.nameBytes
+        let subjectBytes = failure.reasonCode == .outcomeUnknown ? limits.checkpointNameBytes : limits.nameBytes
+        return failure.message.utf8.count <= limits.messageBytes && failure.subject.utf8.count <= subjectBytes
     }
 
     func isBounded(_ usage: StepUsage) -> Bool {

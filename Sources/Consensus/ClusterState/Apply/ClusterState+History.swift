@@ -43,7 +43,10 @@ extension ClusterState {
     mutating func noteAttempt(
         _ job: JobRecord, as end: NoteCode, error: String = "", _ key: TaskKey, _ record: inout TaskRecord
     ) {
-        let ended = EndedAttempt(task: key, spec: spec(of: key), job: job, outcome: end, endedWall: entry.wallTime)
+        let spec = spec(of: key)
+        let ended = EndedAttempt(
+            task: key, spec: spec, job: job, outcome: end, endedWall: entry.wallTime,
+            conversation: incarnation(ofTask: key, spec))
         entry.journal.endedAttempts.append(ended)
         guard keepsJournal else { return }
         var row = CheckpointRecord(attemptOf: job)

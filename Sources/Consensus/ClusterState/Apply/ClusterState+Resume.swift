@@ -16,7 +16,13 @@ extension ClusterState {
         else { return .invalid(field: "budget_usd") }
         let dropped = resumption.droppedMessages
         guard dropped.count <= limits.droppedMessagesPerResume else { return .invalid(field: "drop_messages") }
+        if resumption.hasSettlement, !isBounded(resumption.settlement) || !resumption.from.isEmpty || !dropped.isEmpty {
+            return .invalid(field: "settle")
+        }
         guard isLive, !record.hasRestore else { return nil }
+        if resumption.hasSettlement, checkpoint(settledBy: resumption, key, record) == nil {
+            return .invalid(field: "settle")
+        }
         guard rows(ofMessages: dropped, key).count == dropped.count else { return .invalid(field: "drop_messages") }
         guard !resumption.from.isEmpty else { return nil }
         return firstDiscarded(by: resumption, key, record) == nil ? .invalid(field: "from") : nil
@@ -46,8 +52,10 @@ extension ClusterState {
             if current.step.status == .completed {
                 record.stepsCompleted += 1
             } else {
-                // A step that has diverged did not fail because of the rejection.
-                if current.step.failure.reasonCode != .diverged { forgetFinalRejection(ofStep: ordinal, key, &record) }
+                // With these reasons, the step did not fail because of the rejection.
+                if ![.diverged, .outcomeUnknown].contains(current.step.failure.reasonCode) {
+                    forgetFinalRejection(ofStep: ordinal, key, &record)
+                }
                 current.step.status = .interrupted
                 putStep(current.step, at: current.key, of: &record)
             }
@@ -60,9 +68,13 @@ extension ClusterState {
         }
         var discarded = afterDrop
         for row in self.discarded(by: request.resumption, key, record) { discarded.insert(row) }
+        let named = CheckpointKey(key, step: request.resumption.step, name: request.resumption.from)
         for row in discarded {
-            discardContent(at: row, of: &record, isResuming: true, followsDroppedMessage: afterDrop.contains(row))
+            discardContent(
+                at: row, of: &record, isResuming: true, followsDroppedMessage: afterDrop.contains(row),
+                repeatsOnce: row == named)
         }
+        settle(as: request.resumption, key, &record)
         for step in Set(discarded.map(\.step)).sorted() { reviewStreamParts(.keptPart, ofStep: step, key, &record) }
         drop(messages: dropped, by: request.requestedBy, key, &record)
         var row = CheckpointRecord()
@@ -72,6 +84,10 @@ extension ClusterState {
         row.note.actor = request.requestedBy
         row.note.version = request.resumption.version
         row.note.count = UInt32(clamping: discarded.count)
+        if request.resumption.hasSettlement {
+            row.note.name = request.resumption.settlement.checkpoint
+            row.note.settlementCode = request.resumption.settlement.code
+        }
         note(row, key, &record)
     }
 

@@ -146,6 +146,8 @@ extension ClusterState {
     public static let lastingReservationsSince: UInt32 = 14
     /// Idempotency keys have a reserve for other users, and a user's histories have an upper bound.
     public static let userBoundsSince: UInt32 = 14
+    /// A checkpoint can declare that its function must not run twice, and a resume can settle its unknown outcome.
+    public static let onceCheckpointsSince: UInt32 = 14
 
     // MARK: Active features
 
@@ -154,6 +156,7 @@ extension ClusterState {
     public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
     public var keepsUsage: Bool { machineVersion >= Self.usageSince }
     public var supportsConversations: Bool { machineVersion >= Self.conversationsSince }
+    public var supportsOnceCheckpoints: Bool { machineVersion >= Self.onceCheckpointsSince }
     public var supportsRewrites: Bool { machineVersion >= Self.rewritesSince }
     public var supportsSuspensions: Bool { machineVersion >= Self.suspensionsSince }
     public var supportsReservations: Bool { machineVersion >= Self.reservationsSince }

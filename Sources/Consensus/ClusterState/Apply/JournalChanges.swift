@@ -13,4 +13,6 @@ public struct EndedAttempt: Sendable {
     public let job: JobRecord
     public let outcome: NoteCode
     public let endedWall: UInt64
+    /// The incarnation of the task's conversation.
+    public let conversation: UInt64?
 }

@@ -131,11 +131,13 @@ extension Command.OneOf_Body {
                 Version.workersSince,
                 needs(Version.journalSince, if: !command.forgotten.isEmpty),
                 needs(Version.workerVersionsSince, if: command.report.failure.reasonCode == .diverged),
+                needs(Version.onceCheckpointsSince, if: command.report.failure.reasonCode == .outcomeUnknown),
                 needs(Version.conversationsSince, if: command.hasConversation))
         case .checkpointSaved(let command):
             max(
                 Version.workersSince,
                 needs(Version.journalSince, if: command.hasDetails),
+                needs(Version.onceCheckpointsSince, if: command.details.onceCode != .unspecified),
                 needs(Version.agentControlSince, if: !command.cancelledChild.isEmpty))
         case .approvalRequested(let command):
             max(
@@ -172,6 +174,7 @@ extension ExecuteTask {
             needs(Version.budgetChangesSince, if: spec.asksForBudget || spec.hasOwnBudgetMicroUsd),
             needs(Version.conversationsSince, if: spec.lineage.hasConversation),
             needs(Version.workerVersionsSince, if: !resumption.version.isEmpty),
+            needs(Version.onceCheckpointsSince, if: resumption.hasSettlement),
             needs(Version.derivedChildKeysSince, if: !spec.lineage.callDigest.isEmpty))
     }
 }

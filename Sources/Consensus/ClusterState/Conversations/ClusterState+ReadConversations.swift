@@ -36,6 +36,12 @@ extension ClusterState {
         return (conversation, turn)
     }
 
+    /// The incarnation of the conversation of a turn, or of a turn's descendant.
+    public func incarnation(ofTask task: TaskKey, _ spec: TaskSpec) -> UInt64? {
+        if spec.isTurn { return indexes.conversations.turns[task]?.incarnation }
+        return spec.lineage.hasConversation ? spec.lineage.conversation.incarnation : nil
+    }
+
     /// Nil if the turn is not in the state.
     public func turn(_ number: UInt32, of conversation: ConversationRecord) -> TurnRecord? {
         tables.turns[ConversationRowKey(conversation.incarnation, number)]

@@ -194,6 +194,9 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
 
   /// The state of its conversation may be outdated (since 13).
   case stateLost // = 10
+
+  /// A function that must not run twice may have had its effect. The subject is its checkpoint (since 14).
+  case outcomeUnknown // = 11
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -213,6 +216,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     case 8: self = .internal
     case 9: self = .diverged
     case 10: self = .stateLost
+    case 11: self = .outcomeUnknown
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -230,6 +234,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     case .internal: return 8
     case .diverged: return 9
     case .stateLost: return 10
+    case .outcomeUnknown: return 11
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -247,6 +252,7 @@ public nonisolated enum FailureReasonCode: SwiftProtobuf.Enum, Swift.CaseIterabl
     .internal,
     .diverged,
     .stateLost,
+    .outcomeUnknown,
   ]
 
 }
@@ -715,7 +721,7 @@ nonisolated extension EffectRepeatCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension FailureReasonCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_CODE_UNSPECIFIED\0\u{1}FAILURE_REASON_CODE_AGENTS_FAILED\0\u{1}FAILURE_REASON_CODE_DEADLINE\0\u{1}FAILURE_REASON_CODE_MAX_ATTEMPTS\0\u{1}FAILURE_REASON_CODE_POISON\0\u{1}FAILURE_REASON_CODE_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CODE_BUDGET\0\u{1}FAILURE_REASON_CODE_REJECTED\0\u{1}FAILURE_REASON_CODE_INTERNAL\0\u{1}FAILURE_REASON_CODE_DIVERGED\0\u{1}FAILURE_REASON_CODE_STATE_LOST\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_CODE_UNSPECIFIED\0\u{1}FAILURE_REASON_CODE_AGENTS_FAILED\0\u{1}FAILURE_REASON_CODE_DEADLINE\0\u{1}FAILURE_REASON_CODE_MAX_ATTEMPTS\0\u{1}FAILURE_REASON_CODE_POISON\0\u{1}FAILURE_REASON_CODE_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CODE_BUDGET\0\u{1}FAILURE_REASON_CODE_REJECTED\0\u{1}FAILURE_REASON_CODE_INTERNAL\0\u{1}FAILURE_REASON_CODE_DIVERGED\0\u{1}FAILURE_REASON_CODE_STATE_LOST\0\u{1}FAILURE_REASON_CODE_OUTCOME_UNKNOWN\0")
 }
 
 nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

@@ -169,6 +169,57 @@ public nonisolated enum CheckpointContentCode: SwiftProtobuf.Enum, Swift.CaseIte
 
 }
 
+/// The state of a checkpoint whose function must not run twice.
+public nonisolated enum OnceCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// It is another kind of checkpoint, or its function may be called.
+  case unspecified // = 0
+
+  /// The function may have started. If the row has a value or an error, that is the function's own.
+  case started // = 1
+
+  /// The row's error reports that the outcome is unknown.
+  case unknown // = 2
+
+  /// A user has supplied the row's value.
+  case settled // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .started
+    case 2: self = .unknown
+    case 3: self = .settled
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .started: return 1
+    case .unknown: return 2
+    case .settled: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [OnceCode] = [
+    .unspecified,
+    .started,
+    .unknown,
+    .settled,
+  ]
+
+}
+
 public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
   public typealias RawValue = Int
   case unspecified // = 0
@@ -261,6 +312,44 @@ public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .gap,
     .moved,
     .messageDropped,
+  ]
+
+}
+
+public nonisolated enum SettlementCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+  case unspecified // = 0
+  case happened // = 1
+  case runAgain // = 2
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .happened
+    case 2: self = .runAgain
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .happened: return 1
+    case .runAgain: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [SettlementCode] = [
+    .unspecified,
+    .happened,
+    .runAgain,
   ]
 
 }
@@ -776,6 +865,12 @@ public nonisolated struct CheckpointDetails: @unchecked Sendable {
     set {_uniqueStorage()._isOnlyRecorded = newValue}
   }
 
+  /// (since 14)
+  public var onceCode: OnceCode {
+    get {_storage._onceCode}
+    set {_uniqueStorage()._onceCode = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1220,6 +1315,9 @@ public nonisolated struct HistoryNote: Sendable {
 
   public var isOfApprovalWait: Bool = false
 
+  /// What a resume has decided on the unknown outcome of `name` (since 14).
+  public var settlementCode: SettlementCode = .unspecified
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1244,6 +1342,34 @@ public nonisolated struct Resumption: Sendable {
 
   /// The sequences of messages to remove. A wait that has received one is discarded like `from` (since 13).
   public var droppedMessages: [UInt64] = []
+
+  /// For a checkpoint of `step` (since 14).
+  public var settlement: Settlement {
+    get {_settlement ?? Settlement()}
+    set {_settlement = newValue}
+  }
+  /// Returns true if `settlement` has been explicitly set.
+  public var hasSettlement: Bool {self._settlement != nil}
+  /// Clears the value of `settlement`. Subsequent reads from it will return its default value.
+  public mutating func clearSettlement() {self._settlement = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _settlement: Settlement? = nil
+}
+
+/// A user's decision on an unknown outcome.
+public nonisolated struct Settlement: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var checkpoint: String = String()
+
+  /// The JSON value of an effect that has happened. If it is empty, the function runs again.
+  public var value: Data = Data()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1317,8 +1443,16 @@ nonisolated extension CheckpointContentCode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CHECKPOINT_CONTENT_CODE_VALUE\0\u{1}CHECKPOINT_CONTENT_CODE_ERROR\0\u{1}CHECKPOINT_CONTENT_CODE_PENDING\0")
 }
 
+nonisolated extension OnceCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ONCE_CODE_UNSPECIFIED\0\u{1}ONCE_CODE_STARTED\0\u{1}ONCE_CODE_UNKNOWN\0\u{1}ONCE_CODE_SETTLED\0")
+}
+
 nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOTE_CODE_UNSPECIFIED\0\u{1}NOTE_CODE_ATTEMPT_COMPLETED\0\u{1}NOTE_CODE_ATTEMPT_FAILED\0\u{1}NOTE_CODE_ATTEMPT_WAITING\0\u{1}NOTE_CODE_ATTEMPT_RELEASED\0\u{1}NOTE_CODE_ATTEMPT_LOST\0\u{1}NOTE_CODE_ATTEMPT_INTERRUPTED\0\u{1}NOTE_CODE_APPROVED\0\u{1}NOTE_CODE_REJECTED\0\u{1}NOTE_CODE_UNDECIDED\0\u{1}NOTE_CODE_RETRIED_ERROR\0\u{1}NOTE_CODE_RESUMED\0\u{1}NOTE_CODE_GAP\0\u{1}NOTE_CODE_MOVED\0\u{2}\u{9}NOTE_CODE_MESSAGE_DROPPED\0")
+}
+
+nonisolated extension SettlementCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SETTLEMENT_CODE_UNSPECIFIED\0\u{1}SETTLEMENT_CODE_HAPPENED\0\u{1}SETTLEMENT_CODE_RUN_AGAIN\0")
 }
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -2132,7 +2266,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0\u{4}U\u{1}model_caller\0\u{4}z\u{3}model_call\0\u{3}is_only_recorded\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0\u{4}U\u{1}model_caller\0\u{4}z\u{3}model_call\0\u{3}is_only_recorded\0\u{4};once_code\0")
 
   fileprivate class _StorageClass {
     var _contentCode: CheckpointContentCode = .value
@@ -2143,6 +2277,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
     var _file: ValueFile? = nil
     var _modelCall: ModelTotals? = nil
     var _isOnlyRecorded: Bool = false
+    var _onceCode: OnceCode = .unspecified
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2161,6 +2296,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
       _file = source._file
       _modelCall = source._modelCall
       _isOnlyRecorded = source._isOnlyRecorded
+      _onceCode = source._onceCode
     }
   }
 
@@ -2187,6 +2323,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
         case 90: try { try decoder.decodeSingularMessageField(value: &_storage._modelCaller) }()
         case 340: try { try decoder.decodeSingularMessageField(value: &_storage._modelCall) }()
         case 341: try { try decoder.decodeSingularBoolField(value: &_storage._isOnlyRecorded) }()
+        case 400: try { try decoder.decodeSingularEnumField(value: &_storage._onceCode) }()
         default: break
         }
       }
@@ -2223,6 +2360,9 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._isOnlyRecorded != false {
         try visitor.visitSingularBoolField(value: _storage._isOnlyRecorded, fieldNumber: 341)
       }
+      if _storage._onceCode != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._onceCode, fieldNumber: 400)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2241,6 +2381,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._file != rhs_storage._file {return false}
         if _storage._modelCall != rhs_storage._modelCall {return false}
         if _storage._isOnlyRecorded != rhs_storage._isOnlyRecorded {return false}
+        if _storage._onceCode != rhs_storage._onceCode {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2891,7 +3032,7 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".HistoryNote"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}step\0\u{1}name\0\u{1}actor\0\u{1}subject\0\u{1}message\0\u{1}count\0\u{1}version\0\u{3}from_version\0\u{3}is_forced\0\u{4}V\u{2}is_of_approval_wait\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}step\0\u{1}name\0\u{1}actor\0\u{1}subject\0\u{1}message\0\u{1}count\0\u{1}version\0\u{3}from_version\0\u{3}is_forced\0\u{4}V\u{2}is_of_approval_wait\0\u{4}p\u{3}settlement_code\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2910,6 +3051,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 9: try { try decoder.decodeSingularStringField(value: &self.fromVersion) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.isForced) }()
       case 160: try { try decoder.decodeSingularBoolField(value: &self.isOfApprovalWait) }()
+      case 400: try { try decoder.decodeSingularEnumField(value: &self.settlementCode) }()
       default: break
       }
     }
@@ -2949,6 +3091,9 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.isOfApprovalWait != false {
       try visitor.visitSingularBoolField(value: self.isOfApprovalWait, fieldNumber: 160)
     }
+    if self.settlementCode != .unspecified {
+      try visitor.visitSingularEnumField(value: self.settlementCode, fieldNumber: 400)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2965,6 +3110,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.fromVersion != rhs.fromVersion {return false}
     if lhs.isForced != rhs.isForced {return false}
     if lhs.isOfApprovalWait != rhs.isOfApprovalWait {return false}
+    if lhs.settlementCode != rhs.settlementCode {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2972,7 +3118,7 @@ nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Resumption"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0\u{1}version\0\u{3}budget_micro_usd\0\u{4}\\\u{2}dropped_messages\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0\u{1}version\0\u{3}budget_micro_usd\0\u{4}\\\u{2}dropped_messages\0\u{2}p\u{3}settlement\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2985,12 +3131,17 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 3: try { try decoder.decodeSingularStringField(value: &self.version) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.budgetMicroUsd) }()
       case 160: try { try decoder.decodeRepeatedUInt64Field(value: &self.droppedMessages) }()
+      case 400: try { try decoder.decodeSingularMessageField(value: &self._settlement) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.from.isEmpty {
       try visitor.visitSingularStringField(value: self.from, fieldNumber: 1)
     }
@@ -3006,6 +3157,9 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.droppedMessages.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.droppedMessages, fieldNumber: 160)
     }
+    try { if let v = self._settlement {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 400)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3016,6 +3170,43 @@ nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.version != rhs.version {return false}
     if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
     if lhs.droppedMessages != rhs.droppedMessages {return false}
+    if lhs._settlement != rhs._settlement {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Settlement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Settlement"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkpoint\0\u{1}value\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.checkpoint) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.value) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.checkpoint.isEmpty {
+      try visitor.visitSingularStringField(value: self.checkpoint, fieldNumber: 1)
+    }
+    if !self.value.isEmpty {
+      try visitor.visitSingularBytesField(value: self.value, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Settlement, rhs: Settlement) -> Bool {
+    if lhs.checkpoint != rhs.checkpoint {return false}
+    if lhs.value != rhs.value {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -95,6 +95,7 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
     case `internal` = 8
     case diverged = 9
     case stateLost = 10
+    case outcomeUnknown = 11
 
     public var name: String {
         switch self {
@@ -108,6 +109,7 @@ public enum FailureReason: UInt8, CaseIterable, Sendable {
         case .internal: "internal"
         case .diverged: "diverged"
         case .stateLost: "state_lost"
+        case .outcomeUnknown: "outcome_unknown"
         }
     }
 }

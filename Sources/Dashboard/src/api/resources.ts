@@ -54,6 +54,7 @@ const failureTexts: Record<string, string> = {
   budget: "The task exceeded its budget",
   rejected: "A step was rejected",
   diverged: "The code does not match the task",
+  outcome_unknown: "An effect may have happened",
 };
 
 export function failureText({ reason, message }: { reason?: string | null; message?: string | null }): string {

@@ -461,6 +461,7 @@ export interface Schemas {
       "error"?: Record<string, unknown>;
       "follows_dropped_message"?: boolean;
       "name": string;
+      "once"?: "started" | "unknown" | "settled";
       "pending"?: boolean;
       "sequence": number;
       "value"?: unknown;
@@ -693,7 +694,7 @@ export interface Schemas {
     "created_by"?: string;
     "failed_at": string;
     "message"?: string;
-    "reason": "deadline" | "max_attempts" | "poison";
+    "reason": "deadline" | "max_attempts" | "poison" | "outcome_unknown";
     "task_id": string;
     "task_type"?: string;
     "title"?: string;
@@ -1176,6 +1177,7 @@ export interface Schemas {
     "result"?: unknown;
     "resumed_by"?: string;
     "sent_by"?: string;
+    "settled"?: "happened" | "run_again";
     "started_at": string;
     "status": string | null;
     "step": string | null;
@@ -1909,6 +1911,11 @@ export interface Schemas {
     "budget_usd"?: number;
     "drop_messages"?: Array<string>;
     "from"?: string;
+    "settle"?: {
+      "checkpoint": string;
+      "outcome": "happened" | "run_again";
+      "value"?: unknown;
+    };
     "step"?: string;
     "version"?: string;
   };
@@ -2317,6 +2324,7 @@ export interface Schemas {
         "error"?: Record<string, unknown>;
         "follows_dropped_message"?: boolean;
         "name": string;
+        "once"?: "started" | "unknown" | "settled";
         "pending"?: boolean;
         "sequence": number;
         "value"?: unknown;

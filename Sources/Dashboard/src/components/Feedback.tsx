@@ -7,11 +7,14 @@ import { Store, useStore } from "../store";
 export type Tone = "good" | "bad" | "warning" | "info" | "neutral";
 
 const tones: Array<[Tone, string]> = [
-  ["good", "completed ok available closed done approved success met active delivered submitted queued accepted same"],
+  [
+    "good",
+    "completed ok available closed done approved success met active settled delivered submitted queued accepted same",
+  ],
   ["bad", "failed down unreachable open critical high refused rejected missed failing"],
   [
     "warning",
-    "waiting_approval cancelling interrupted degraded suspended lagging half_open medium limited rate_limited uncertain new changed missing diverged hidden",
+    "waiting_approval cancelling interrupted degraded suspended lagging half_open medium limited rate_limited uncertain unknown new changed missing diverged hidden",
   ],
   ["info", "assigned executing running joining leader low sending busy different"],
 ];

@@ -14,6 +14,7 @@ import { Deliveries } from "./automation/Deliveries";
 import { type Bulk, BulkDialog } from "./BulkDialog";
 import { Approvals } from "./task/Approvals";
 import { RepeatedEffectsWarning, ResumeButton } from "./task/Resume";
+import { UnknownOutcome } from "./task/UnknownOutcome";
 import type { Target } from "./useBulkRequests";
 
 const pageSize = 20;
@@ -153,7 +154,7 @@ function DeadLetters(): ReactElement {
   return (
     <Card
       title="Dead letters"
-      note="Tasks that missed their deadline, used up their attempts or crashed nodes"
+      note="Tasks that missed their deadline, used up their attempts, crashed nodes or have an unknown outcome"
       actions={resumeAll}
     >
       {bulk && <BulkDialog bulk={bulk} onClose={() => setBulk(undefined)} />}
@@ -173,6 +174,7 @@ function DeadLetters(): ReactElement {
                     <>
                       <TaskLink task={letter} />
                       <span className="muted small clamp">{failureText(letter)}</span>
+                      {letter.reason === "outcome_unknown" && <UnknownOutcome taskID={letter.task_id} />}
                     </>
                   ),
                 },
@@ -183,7 +185,7 @@ function DeadLetters(): ReactElement {
                   kind: "actions",
                   cell: ({ task_id, title, ...letter }) => (
                     <>
-                      {mayFor("task:execute", letter) && (
+                      {mayFor("task:execute", letter) && letter.reason !== "outcome_unknown" && (
                         <>
                           <ResumeButton className="small" taskID={task_id} subject={title} />
                           <DialogButton

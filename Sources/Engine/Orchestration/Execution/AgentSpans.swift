@@ -1,17 +1,25 @@
 package import ClusterState
 import FoundationEssentials
 package import Telemetry
+import TextEncoding
 import Tracing
 
 // The spans of agents, with the names of OpenTelemetry's GenAI conventions.
 
+extension TaskKey {
+    /// The value of `gen_ai.conversation.id`. It is not the conversation's key, which may identify a person.
+    func conversationID(incarnation: UInt64?) -> String {
+        incarnation.map { "conversation_\(Hexadecimal.text($0))" } ?? id
+    }
+}
+
 extension SpanAttributes {
     /// - Parameter version: empty for none.
-    init(operation: String, agent: String, version: String = "", task: TaskKey) {
+    init(operation: String, agent: String, version: String = "", task: TaskKey, conversation: UInt64? = nil) {
         self = [
             "gen_ai.operation.name": .string(operation), "gen_ai.agent.id": .string(agent),
-            "gen_ai.agent.name": .string(agent), "gen_ai.conversation.id": .string(task.id),
-            "amas.task.id": .string(task.id),
+            "gen_ai.agent.name": .string(agent), "amas.task.id": .string(task.id),
+            "gen_ai.conversation.id": .string(task.conversationID(incarnation: conversation)),
         ]
         guard !version.isEmpty else { return }
         self["gen_ai.agent.version"] = version
@@ -36,14 +44,18 @@ extension JobView {
     }
 
     /// Records a tool that the worker has run as this checkpoint.
-    package func recordSpan(ofTool tool: String, _ checkpoint: CheckpointDetails) {
+    package func recordSpan(
+        ofTool tool: String, callID: String?, _ checkpoint: CheckpointDetails, in state: ClusterState
+    ) {
         let agent = task.spec.steps[Int(record.step)].agent
         let end: SpanTime = checkpoint.endedWall == 0 ? .ago(.zero) : SpanTime(wall: checkpoint.endedWall)
         let start = checkpoint.startedWall == 0 ? end : SpanTime(wall: checkpoint.startedWall)
         guard let span = trace?.startSpan("execute_tool \(tool)", at: start) else { return }
         var attributes = SpanAttributes(
-            operation: "execute_tool", agent: agent, version: record.lease.version, task: task.key)
+            operation: "execute_tool", agent: agent, version: record.lease.version, task: task.key,
+            conversation: state.incarnation(ofTask: task.key, task.spec))
         attributes["gen_ai.tool.name"] = tool
+        attributes["gen_ai.tool.call.id"] = callID
         span.attributes = attributes
         span.end(errorType: checkpoint.contentCode == .error ? "failed" : nil, at: end)
     }
@@ -59,7 +71,8 @@ extension EndedAttempt {
         guard let span = trace.startOwnSpan("invoke_agent \(step.agent)", under: parent, at: SpanTime(wall: claimed))
         else { return }
         var attributes = SpanAttributes(
-            operation: "invoke_agent", agent: step.agent, version: job.lease.version, task: task)
+            operation: "invoke_agent", agent: step.agent, version: job.lease.version, task: task,
+            conversation: conversation)
         let waitedSeconds = Double(claimed - min(claimed, job.offeredWall)) / 1_000_000
         attributes["amas.step"] = step.id
         attributes["amas.attempt"] = Int(job.claims)

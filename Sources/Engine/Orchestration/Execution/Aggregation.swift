@@ -59,17 +59,21 @@ package enum Aggregation {
         let good = parts.enumerated().filter { $0.element.outcome == .completed }
         // The report of a plan of one step is the step's.
         let whole = parts.count == 1 ? weigh(parts) : combine(parts)
+        // A user must settle it, so the task fails even if other steps have completed.
+        let unknown = parts.first { $0.outcome == .failed && $0.failure?.reasonCode == .outcomeUnknown }?.failure
+        let hasFailed = good.isEmpty || unknown != nil
         return .with {
-            $0.outcomeCode = good.isEmpty ? .failed : .completed
+            $0.outcomeCode = hasFailed ? .failed : .completed
             $0.summary = whole.summary
             $0.successPpm = Ppm.of(whole.successRate)
             $0.qualityPpm = Ppm.of(whole.qualityScore)
-            if good.isEmpty {
+            if hasFailed {
                 $0.failure = .with {
                     let codes = parts.compactMap { $0.outcome == .failed ? $0.failure?.reasonCode : nil }
                     let decisive = [FailureReasonCode.diverged, .maxAttempts].first { codes.contains($0) }
                     let shared = [FailureReasonCode.rejected, .budget].first { Set(codes) == [$0] }
-                    $0.reasonCode = decisive ?? shared ?? .agentsFailed
+                    $0.reasonCode = unknown?.reasonCode ?? decisive ?? shared ?? .agentsFailed
+                    $0.subject = unknown?.subject ?? ""
                     $0.message = reasons(parts).cut(toBytes: StepRunner.failureBytes)
                 }
             } else if parts.count == 1 {

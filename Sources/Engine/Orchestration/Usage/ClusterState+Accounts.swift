@@ -54,7 +54,8 @@ extension ClusterState {
         let lease = task.record.job(ofStep: ordinal)?.lease ?? Lease()
         let step = Attribution.Step(
             taskID: key.id, agent: spec.steps[Int(ordinal)].agent,
-            workerKeyID: current(lease.grant.apiKey), version: lease.version.isEmpty ? nil : lease.version)
+            workerKeyID: current(lease.grant.apiKey), version: lease.version.isEmpty ? nil : lease.version,
+            conversationID: key.conversationID(incarnation: incarnation(ofTask: key, spec)))
         account.attribution = attribution(
             tenant: key.tenant, keyID: account.keyID, teams: teams, requestedTeam: chargesTaskTeam ? spec.team : nil,
             tags: tags, step: step)

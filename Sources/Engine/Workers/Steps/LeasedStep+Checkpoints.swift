@@ -67,6 +67,11 @@ extension LeasedStep {
             journal?.record(value: content, ofCheckpointAt: StateJournal.position(of: stored, step: token.step))
             return true
         }
+        if command.details.onceCode == .started {
+            // Only a repeated request of this attempt may find the function started.
+            return stored.details.onceCode == .started && stored.details.contentCode == .pending
+                && stored.attempt == job.record.claims
+        }
         // A repeated reservation finds its own call, also if that has been filled since.
         if command.details.contentCode == .pending { return stored.details.call == command.details.call }
         let digest = stored.details.hasFile ? stored.details.file.sha256 : stored.value.sha256

@@ -24,7 +24,7 @@ struct TaskMetrics: Sendable {
             labels: [.known("result", ["assigned", "released"])])
         deadLetters = registry.counter(
             "amas_task_dead_letters_total",
-            help: "Tasks that failed by deadline, max_attempts or as poison.")
+            help: "Tasks that failed by deadline, max_attempts, an unknown outcome or as poison.")
         droppedCheckpoints = registry.counter(
             "amas_journal_dropped_checkpoints_total",
             help: "Checkpoints and attempts that left the state before PostgreSQL had them; the leader counts them.")

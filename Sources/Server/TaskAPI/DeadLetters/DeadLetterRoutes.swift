@@ -49,8 +49,8 @@ extension Schemas {
                 [
                     "task_id": string, "title": string, "task_type": string, "created_by": string,
                     "assignee": Schemas.nullable(string),
-                    "reason": ["type": "string", "enum": ["deadline", "max_attempts", "poison"]], "message": string,
-                    "attempts": integer, "failed_at": time,
+                    "reason": ["type": "string", "enum": ["deadline", "max_attempts", "poison", "outcome_unknown"]],
+                    "message": string, "attempts": integer, "failed_at": time,
                 ], required: ["task_id", "reason", "failed_at"])
         ),
         (

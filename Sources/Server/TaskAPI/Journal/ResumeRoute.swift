@@ -16,6 +16,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
     private let journal: JournalRecorder
     private let resumes: Counter
     private let drops: Counter
+    private let settlements: CounterFamily
 
     package init(_ context: APIContext, commands: TaskCommands, journal: JournalRecorder) {
         self.context = context
@@ -24,12 +25,15 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         resumes = context.registry.counter("amas_tasks_resumed_total", help: "Failed tasks resumed through this node.")
         drops = context.registry.counter(
             "amas_task_messages_dropped_total", help: "Messages that resumes dropped through this node.")
+        settlements = context.registry.counters(
+            "amas_unknown_outcomes_settled_total", help: "Unknown outcomes that users settled through this node.",
+            labels: [.known("outcome", Settlement.outcomes)])
     }
 
     package var schemas: [NamedSchema] {
         let fields: [String: JSONValue] = [
             "from": Schemas.text(1...Limits.version1.checkpointNameBytes), "step": Schemas.text(1...limits.stepIDBytes),
-            "version": Schemas.workerVersion, "budget_usd": Schemas.dollars,
+            "version": Schemas.workerVersion, "budget_usd": Schemas.dollars, "settle": Settlement.schema,
             "drop_messages": [
                 "type": "array", "items": Schemas.text(matching: "^message[.][0-9a-f]{1,16}$", example: "message.1"),
                 "maxItems": .integer(Int64(Limits.version1.droppedMessagesPerResume)),
@@ -49,14 +53,17 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
                 headers: ["Idempotency-Key", "Prefer"], body: .json(schema: "Resumption", isOptional: true),
                 responses: [
                     .init(202, "The task will run.", schema: "Task"),
-                    .init(409, "The task has not failed, or its checkpoints are no longer kept.", schema: "Problem"),
+                    .init(
+                        409, "The task has not failed, needs settle, or its checkpoints have expired.",
+                        schema: "Problem"),
                 ], handler: resume)
         ]
     }
 
     private func resume(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
-        var fields = try fields(of: call, known: ["from", "step", "version", "budget_usd", "drop_messages"])
+        let known = ["from", "step", "version", "budget_usd", "drop_messages", "settle"]
+        var fields = try fields(of: call, known: known)
         var command = ExecuteTask()
         command.apiKey = call.caller.grant(in: cluster.state).apiKey
         command.resumption.from = fields.text("from", 1...Limits.version1.checkpointNameBytes) ?? ""
@@ -65,8 +72,11 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         command.resumption.budgetMicroUsd = try fields.newBudget(limits, in: cluster.state)
         command.resumption.droppedMessages = Self.droppedMessages(&fields)
         try fields.check()
-        if step != nil, command.resumption.from.isEmpty {
-            throw .invalid("step", "needs from; without it, every step that has not completed is resumed")
+        if !call.body.isEmpty, let settlement = try Settlement(in: object(call.body, fields: known), text: call.body) {
+            command.resumption.settlement = settlement
+        }
+        if step != nil, command.resumption.from.isEmpty, !command.resumption.hasSettlement {
+            throw .invalid("step", "needs from or settle; otherwise every step that has not completed is resumed")
         }
         let state = try await newest()
         try state.require(version: ClusterState.journalSince, for: "resuming a task")
@@ -74,12 +84,18 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
             try state.require(version: ClusterState.agentControlSince, for: "drop_messages")
         }
         let task = try await commands.tasks.document(key, state, isStrong: true)
+        if command.resumption.hasSettlement {
+            try state.require(version: ClusterState.onceCheckpointsSince, for: "settle")
+            let failed = step == nil ? task.onlyStep(withUnknown: command.resumption.settlement.checkpoint) : nil
+            command.resumption.step = if let failed { failed } else { try ordinal(ofStep: step, in: task) }
+        }
         if !command.resumption.from.isEmpty { command.resumption.step = try ordinal(ofStep: step, in: task) }
         command.taskID = key.id
         command.requestedBy = call.caller.name
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         let live = state.task(key)?.record
         do throws(Problem) {
+            if !command.resumption.hasSettlement { try task.requireNoUnknownOutcome() }
             if !command.resumption.version.isEmpty { try checkVersionChoice(for: task, call, in: state) }
             if live == nil || live?.hasRestore == true && task.status.isTerminal {
                 try await checkStoredParts(of: task, command.resumption, in: state)
@@ -95,6 +111,9 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
             if !accepted.isReplayed {
                 resumes.increment()
                 drops.increment(by: command.resumption.droppedMessages.count)
+                if command.resumption.hasSettlement, let outcome = command.resumption.settlement.code.name {
+                    settlements.with(outcome).increment()
+                }
             }
             return try await commands.triggered(accepted)
         } catch {
@@ -104,6 +123,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
                 throw .invalid("budget_usd", "is the new total, so it must be more than what has been spent")
             }
             if error.fields.contains(where: { $0.field == "drop_messages" }) { throw Self.unknownMessage }
+            if error.fields.contains(where: { $0.field == "settle" }) { throw Settlement.unknownCheckpoint }
             throw error.fields.contains { $0.field == "from" } ? Self.unknownCheckpoint : error
         }
     }
@@ -145,12 +165,15 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         }
         let messages = Set(parts.flatMap(\.checkpoints).filter(\.record.hasMessage).map(\.record.message.sequence))
         guard messages.isSuperset(of: resumption.droppedMessages) else { throw Self.unknownMessage }
-        guard !resumption.from.isEmpty else { return }
-        let isKnown = parts.lazy.flatMap(\.checkpoints).contains { row in
-            row.step == resumption.step && !row.isApproval && row.record.sequence > 0
-                && row.name.utf8.elementsEqual(resumption.from.utf8)
+        func checkpoint(_ name: String) -> CheckpointRecord? {
+            parts.lazy.flatMap(\.checkpoints).first { row in
+                row.step == resumption.step && !row.isApproval && row.name.utf8.elementsEqual(name.utf8)
+            }?.record
         }
-        guard isKnown else { throw Self.unknownCheckpoint }
+        if resumption.hasSettlement, checkpoint(resumption.settlement.checkpoint)?.canBeSettled != true {
+            throw Settlement.unknownCheckpoint
+        }
+        if !resumption.from.isEmpty, checkpoint(resumption.from)?.sequence ?? 0 == 0 { throw Self.unknownCheckpoint }
     }
 
     private static let unknownMessage = Problem.invalid(

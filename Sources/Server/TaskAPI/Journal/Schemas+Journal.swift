@@ -50,7 +50,7 @@ extension Schemas {
             "prompt": list(of: string), "response": reference("JournalMessage"),
             "arguments": anything, "result": anything,
             "level": nullable(string), "checkpoint": nullable(string), "message": string,
-            "resumed_by": string, "discarded": integer, "count": integer,
+            "resumed_by": string, "discarded": integer, "count": integer, "settled": word(["happened", "run_again"]),
             "topics": list(of: string), "children": integer, "until": nullable(time), "task_id": string,
             "detached": boolean, "sent_by": string, "dropped_by": string, "approval": string,
             "version": nullable(string), "from_version": nullable(string), "forced": boolean, "moved_by": string,

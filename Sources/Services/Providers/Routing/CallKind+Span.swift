@@ -18,7 +18,7 @@ extension ProviderGate.CallKind {
             $0["amas.version"] = step?.version
             $0["gen_ai.agent.name"] = step?.agent
             $0["gen_ai.agent.version"] = step?.version
-            $0["gen_ai.conversation.id"] = step?.taskID
+            $0["gen_ai.conversation.id"] = step?.conversationID
             $0["gen_ai.operation.name"] = operation
             $0["gen_ai.provider.name"] = provider.id.text
             $0["gen_ai.request.model"] = model

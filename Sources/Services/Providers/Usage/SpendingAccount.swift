@@ -36,8 +36,13 @@ public final class Attribution: Sendable {
         public let workerKeyID: String?
         /// The version of the step's worker.
         public let version: String?
+        /// Groups the spans of a conversation's turns. Outside of conversations, it is the task's ID.
+        public let conversationID: String
 
-        public init(taskID: String, agent: String, workerKeyID: String?, version: String? = nil) {
+        public init(
+            taskID: String, agent: String, workerKeyID: String?, version: String? = nil, conversationID: String? = nil
+        ) {
+            self.conversationID = conversationID ?? taskID
             self.taskID = taskID
             self.agent = agent
             self.workerKeyID = workerKeyID

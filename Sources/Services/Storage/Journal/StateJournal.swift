@@ -185,6 +185,7 @@ public struct StateJournal: Sendable {
                 json.field("resumed_by", note.actor)
                 json.field("version", note.version.isEmpty ? nil : note.version)
                 json.field("discarded", note.count)
+                if let outcome = note.settlementCode.name { json.field("settled", outcome) }
             }
             if row.name.isEmpty { entry.step = nil }
             return entry
@@ -208,7 +209,11 @@ public struct StateJournal: Sendable {
         if details.contentCode == .error {
             let error = JSONValue.read(value)
             let parts = ["type", "message"].compactMap { error?[$0]?.stringValue }.filter { !$0.isEmpty }
-            entry.setContent { $0.field("error", policy.redact(parts.joined(separator: ": "))) }
+            entry.setContent { json in
+                json.field("error", policy.redact(parts.joined(separator: ": ")))
+                guard details.onceCode == .unknown, let arguments = error?["arguments"] else { return }
+                json.field("arguments", raw: policy.redacted(json: arguments.written()))
+            }
         } else {
             entry.content = policy.content(ofValue: value)
         }
@@ -229,7 +234,8 @@ public struct StateJournal: Sendable {
     private static func status(of row: Row) -> String? {
         switch row.record.note.code {
         case .attemptCompleted: "completed"
-        case .attemptFailed, .retriedError: "failed"
+        case .attemptFailed: "failed"
+        case .retriedError: row.record.details.onceCode == .unknown ? "unknown" : "failed"
         case .attemptWaiting: "waiting"
         case .attemptReleased: "released"
         case .attemptLost: "lost"
@@ -251,8 +257,8 @@ public struct StateJournal: Sendable {
             }
         case .unspecified:
             switch row.record.details.contentCode {
-            case .value: "completed"
-            case .error: "failed"
+            case .value: row.record.details.onceCode == .settled ? "settled" : "completed"
+            case .error: row.record.details.onceCode == .unknown ? "unknown" : "failed"
             case .pending, .UNRECOGNIZED: "started"
             }
         }

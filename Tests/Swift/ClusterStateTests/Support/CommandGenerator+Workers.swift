@@ -111,6 +111,10 @@ extension CommandGenerator {
             if let failed, random.chance(70) { command.taskID = failed.key.id }
             command.resumption.from = random.chance(30) ? name : ""
             if state.supportsWorkerVersions { command.resumption.version = workerVersion() }
+            if state.supportsOnceCheckpoints, command.resumption.from.isEmpty, random.chance(40) {
+                command.resumption.settlement.checkpoint = name
+                command.resumption.settlement.value = Data((random.chance(50) ? "1" : "").utf8)
+            }
             return .executeTask(command)
         }
         let holder = StepHolder.with {
@@ -133,6 +137,9 @@ extension CommandGenerator {
             command.details.contentCode = random.chance(60) ? .error : .pending
             command.details.call = random.chance(50) ? "call" : ""
             if command.details.contentCode == .error { command.value = payload(40) }
+            if state.supportsOnceCheckpoints, random.chance(40) {
+                command.details.onceCode = command.details.contentCode == .error ? .unknown : .started
+            }
             return .checkpointSaved(command)
         }
     }

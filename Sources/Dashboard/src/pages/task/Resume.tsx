@@ -13,6 +13,11 @@ interface ResumeProps {
   className?: string;
 }
 
+/** An unknown outcome must be settled instead. */
+export function takesPlainResume(task: Task): boolean {
+  return task.status === "failed" && task.error_details?.reason !== "outcome_unknown";
+}
+
 export function ResumeButton({ taskID, ...button }: ResumeProps): ReactElement {
   async function resume(idempotencyKey: string): Promise<string> {
     await api("POST /api/v1/tasks/{task_id}/resume", { path: { task_id: taskID }, idempotencyKey });
@@ -63,7 +68,7 @@ export function ResumeFromButton({ task, progress, checkpoint }: ResumeFromProps
   const mayResume = useTaskPermission()("task:execute", task);
   const { name, step, replayed } = checkpoint;
   const isStepCompleted = progress?.steps.some(({ id, status }) => id === step && status === "completed");
-  if (!mayResume || task.status !== "failed" || !name || !step || isStepCompleted || replayed === false) return null;
+  if (!mayResume || !takesPlainResume(task) || !name || !step || isStepCompleted || replayed === false) return null;
   return (
     <div className="row">
       <DialogButton
@@ -91,7 +96,7 @@ export function ResumeFromButton({ task, progress, checkpoint }: ResumeFromProps
 
 export function DropMessageButton({ task, message }: { task: Task; message: Entry }): ReactElement | null {
   const mayResume = useTaskPermission()("task:execute", task);
-  if (!mayResume || task.status !== "failed" || message.status === "dropped") return null;
+  if (!mayResume || !takesPlainResume(task) || message.status === "dropped") return null;
   return (
     <div className="row">
       <DialogButton

@@ -32,10 +32,11 @@ import { Findings } from "./Findings";
 import { History } from "./History";
 import { Jobs } from "./Jobs";
 import { Predicted } from "./Predicted";
-import { RepeatedEffectsWarning, ResumeButton, ResumeWithBudgetButton } from "./Resume";
+import { RepeatedEffectsWarning, ResumeButton, ResumeWithBudgetButton, takesPlainResume } from "./Resume";
 import { Score } from "./Score";
 import { StreamCard } from "./StreamCard";
 import { Timeline } from "./timeline/Timeline";
+import { UnknownOutcome } from "./UnknownOutcome";
 import { WorkerResult } from "./WorkerResult";
 
 interface Details {
@@ -188,8 +189,8 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
   const isFailedParent = task.status === "failed" && task.execution_metadata.children > 0;
   return (
     <>
-      {mayExecute && task.status === "failed" && <ResumeButton className="primary" taskID={task.task_id} />}
-      {mayExecute && task.status === "failed" && <ResumeWithBudgetButton task={task} />}
+      {mayExecute && takesPlainResume(task) && <ResumeButton className="primary" taskID={task.task_id} />}
+      {mayExecute && takesPlainResume(task) && <ResumeWithBudgetButton task={task} />}
       {mayExecute && <TaskVersionButton task={task} />}
       {mayExecute && progress?.waiting?.reason === "held" && (
         <ActionButton className="primary" label="Start" onClick={execute} />
@@ -254,6 +255,7 @@ function State({ task, progress }: { task: Task; progress?: Progress }): ReactEl
             local replay with <code>amas task export {task.task_id}</code>.
           </span>
         )}
+        {failure.reason === "outcome_unknown" && <UnknownOutcome taskID={task.task_id} />}
       </Notice>
     );
   }

@@ -50,6 +50,7 @@ function checkpointFacts({ entry, journal }: Props): Record<string, ReactNode> {
   const isHidden = journal.showsContent && entry.status === "completed" && stored === undefined && !value_preview;
   return {
     Value: isHidden ? "Not shown in the journal." : value("value", stored),
+    Arguments: value("arguments", entry.arguments),
     "Start of the value": text("start of the value", value_preview),
     Size: value_bytes !== undefined && size(value_bytes),
     "Next attempt":
@@ -91,7 +92,7 @@ function factsOfKind(props: Props): Record<string, ReactNode> {
     case "log":
       return { Message: text("message", entry.message), Logger: entry.name, Checkpoint: entry.checkpoint };
     case "resume":
-      return { "Resumed by": entry.resumed_by, From: entry.name };
+      return { "Resumed by": entry.resumed_by, [entry.settled ? "Settled" : "From"]: entry.name };
     case "move":
       return { "From version": entry.from_version, "To version": entry.version, "Moved by": entry.moved_by };
     case "wait":

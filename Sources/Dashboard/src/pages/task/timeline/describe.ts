@@ -120,8 +120,8 @@ export function describeEntry(entry: Entry, next?: Entry): Description {
     case "resume":
       return {
         label: "Resume",
-        title: `Resumed by ${entry.resumed_by}${name && ` from ${name}`}`,
-        note: entry.discarded ? `Discarded: ${count(entry.discarded)}` : undefined,
+        title: `Resumed by ${entry.resumed_by}${name && !entry.settled ? ` from ${name}` : ""}`,
+        note: settlementText(entry) ?? (entry.discarded ? `Discarded: ${count(entry.discarded)}` : undefined),
       };
     case "move":
       return {
@@ -144,4 +144,9 @@ export function describeEntry(entry: Entry, next?: Entry): Description {
     case "gap":
       return { label: "Gap", title: `${plural(entry.count ?? 0, "record")} missing`, note: entry.reason ?? undefined };
   }
+}
+
+/** What a resume has decided on an unknown outcome. */
+function settlementText({ name, settled }: Entry): string | undefined {
+  return settled && `${name} ${settled === "happened" ? "has happened" : "runs again"}.`;
 }
