@@ -3,6 +3,7 @@
 from ._conversations.history import History
 from ._conversations.turn import UnfinishedTurn
 from ._operations import Selected
+from ._waits.races import Winner
 from .async_client import AsyncClient, AsyncConversation
 from .checkpoint import Checkpoint, RetryPolicy
 from .client import Client, Conversation, Task, TaskFailed
@@ -14,6 +15,7 @@ from .errors import (
     Error,
     Interrupted,
     NonRetryableError,
+    OutcomeUnknown,
     Rejected,
     RetryLater,
     Unavailable,
@@ -38,6 +40,7 @@ __all__ = [
     "History",
     "Interrupted",
     "NonRetryableError",
+    "OutcomeUnknown",
     "Rejected",
     "Result",
     "RetryLater",
@@ -50,6 +53,7 @@ __all__ = [
     "Transcript",
     "Unavailable",
     "UnfinishedTurn",
+    "Winner",
     "Worker",
     "current",
 ]

@@ -104,6 +104,7 @@ class AsyncClient:
     approve = _awaitable(Client.approve)
     reject = _awaitable(Client.reject)
     resume = _awaitable(Client.resume)
+    settle = _awaitable(Client.settle)
     move = _awaitable(Client.move)
     export = _awaitable(Client.export)
     score = _awaitable(Client.score)

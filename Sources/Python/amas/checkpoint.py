@@ -66,6 +66,9 @@ class Checkpoint:
 
     `read_only` declares that the function has no effect, apart from model calls and its own checkpoints. A backtest
     calls no other function. It calls this one if it had called a model, or has no record with these arguments.
+
+    `once` is for an effect that takes no idempotency key. If an earlier attempt has started the function and has not
+    stored its outcome, the call raises `OutcomeUnknown`. The function's own exception is kept for later attempts.
     """
 
     name: str
@@ -75,10 +78,14 @@ class Checkpoint:
     may_change: bool = False
     tool: str | None = None
     read_only: bool = False
+    once: bool = False
 
     def __post_init__(self) -> None:
-        if not isinstance(self.read_only, bool):
-            raise TypeError(f"read_only is {self.read_only!r}; it must be True or False")
+        for option in "read_only", "once":
+            if not isinstance(value := getattr(self, option), bool):
+                raise TypeError(f"{option} is {value!r}; it must be True or False")
+        if self.once and self.read_only:
+            raise ValueError("a checkpoint cannot be both read_only and once")
 
     def _label(self) -> str:
         return self.name if self.key is None else f"{self.name}[{label_of(self.key, 'the key of a checkpoint')}]"
@@ -112,6 +119,13 @@ class FrameworkCheckpoint(Checkpoint):
     """For adapters: a model turn, a tool or the start of a run."""
 
     recorded_as: RecordedAs = AS_CALLED
+    tool_call_id: str | None = None
+
+
+class Settled(NamedTuple):
+    """What an adapter's checkpoint returns if a user has supplied the tool's output."""
+
+    output: Any
 
 
 def label_of(key: Key, subject: str) -> str:

@@ -223,6 +223,18 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
             **{"from": from_checkpoint},
         )
 
+    def settle(
+        self, task_id: str, checkpoint: str, *, happened: bool, value: object = None, step: str | None = None
+    ) -> Task:
+        """Resumes a task that has failed with `outcome_unknown`, whose `error_details.subject` is the checkpoint.
+
+        If the effect has `happened`, the checkpoint returns `value`. Otherwise its function runs again.
+        """
+        settlement: dict[str, object] = {"checkpoint": checkpoint, "outcome": "happened" if happened else "run_again"}
+        if value is not None:
+            settlement["value"] = value
+        return self._control(task_id, "resume", settle=settlement, step=step)
+
     def move(
         self, task_id: str, version: str, *, step: str | None = None, force: bool = False, dry_run: bool = False
     ) -> dict[str, Any]:

@@ -35,6 +35,7 @@ from ._values.encoding import clean
 from ._waits import approvals, operations
 from ._waits.conditions import When, seconds_of
 from ._waits.operations import Operations
+from ._waits.races import Race, Winner
 from ._worker import proxy
 from ._worker.tool_calls import PublicTools, ToolCall, describing
 from .checkpoint import AS_CALLED, Checkpoint, FrameworkCheckpoint, Key
@@ -88,6 +89,7 @@ class Context(Opaque):
         # The tools of a framework, and the nodes of a graph, that a backtest may run.
         self._read_only_tools: frozenset[str] = frozenset()
         self._read_only_nodes: frozenset[str] = frozenset()
+        self._once_tools: frozenset[str] = frozenset()
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
 
     @property
@@ -210,6 +212,8 @@ class Context(Opaque):
         while (left := end - time.monotonic()) > 0 and not self.cancelled:
             if self._lease.is_cancelling:
                 cancellation.interrupt_checkpoint(self._attempt.branch())
+            if (branch := self._attempt.branch()).is_in_race:
+                branch.check_not_replaced()
             self._lease.ended.wait(min(left, CANCELLATION_CHECK_SECONDS))
         self._attempt.check()
 
@@ -285,6 +289,29 @@ class Context(Opaque):
         return cast(
             Coroutine[Any, Any, Value], self._steps.run_async(call, functools.partial(function, *args, **kwargs))
         )
+
+    def race(self, name: str | Checkpoint, contestants: Mapping[str, Callable[[], object]], /) -> Winner:
+        """Runs each function as a branch in a thread. Stores the key and the value or error of the first that ends.
+
+        A replay runs none of them. The others give up their waits and make no further call, but nothing is undone.
+        """
+        if is_on_event_loop():
+            raise NonRetryableError("ctx.race would block the event loop; use await ctx.arace(...)")
+        race = self._new_race(name, contestants)
+        call = self._begin(race.options, race.run, race.keys, {})
+        return race.winner_of(self._steps.run(call, race.run))
+
+    def arace(
+        self, name: str | Checkpoint, contestants: Mapping[str, Callable[[], Awaitable[object]]], /
+    ) -> Coroutine[Any, Any, Winner]:
+        """`race` for async functions. The losers are cancelled."""
+        race = self._new_race(name, contestants)
+        call = self._begin(race.options, race.run_async, race.keys, {})
+
+        async def run() -> Winner:
+            return race.winner_of(await self._steps.run_async(call, race.run_async))
+
+        return run()
 
     def request_approval(
         self,
@@ -425,6 +452,10 @@ class Context(Opaque):
             return partial.replace(path)
         finally:
             partial.unlink(missing_ok=True)
+
+    def _new_race(self, name: str | Checkpoint, contestants: Mapping[str, Callable[[], object]]) -> Race:
+        options = name if isinstance(name, Checkpoint) else Checkpoint(name)
+        return Race(self._attempt, self._operations.waits, options, contestants, Approval | Selected)
 
     def _require_turn(self) -> Turn:
         if not self._turn:

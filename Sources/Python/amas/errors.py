@@ -64,6 +64,20 @@ class Rejected(NonRetryableError):
         return f"{self.rejected_by} has rejected the request {self.request!r}{reason}"
 
 
+class OutcomeUnknown(NonRetryableError):
+    """The function of a checkpoint with `once` had started, but its outcome is not stored. It is not called again.
+
+    Catch it to check with the receiver. Uncaught, it fails the step until a user settles it.
+    """
+
+    def __init__(self, checkpoint: str) -> None:
+        super().__init__(checkpoint)
+        self.checkpoint: str = checkpoint
+
+    def __str__(self) -> str:
+        return f"the outcome of checkpoint {self.checkpoint!r} is unknown: an earlier attempt had started it"
+
+
 class Cancelled(BaseException):
     """The task was cancelled, and the agent has its `cancel_grace_seconds` for compensating checkpoints.
 

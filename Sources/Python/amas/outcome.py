@@ -19,7 +19,7 @@ from ._values.conversion import to_plain_json
 from ._values.encoding import clean, encode_large
 from ._values.exceptions import from_user_code, members_of, message_of, traceback_of
 from .context import Context
-from .errors import Cancelled, Interrupted, NonRetryableError, RetryLater
+from .errors import Cancelled, Interrupted, NonRetryableError, OutcomeUnknown, RetryLater
 
 ERROR_BYTES: int = 4_000
 TRACEBACK_CHARACTERS: int = 16_000
@@ -99,6 +99,8 @@ def _check_end(attempt: Attempt, error: BaseException | None) -> None:
     with contextlib.suppress(Interrupted):
         if error is None and not is_stopped:
             guard.hold(guard.check_end(attempt.top.root, "the end of the agent", may_wait=True))
+            if isinstance(attempt.context, Context):
+                attempt.context._operations.waits.threads.check_end()
         if attempt.dry_replay and (error is None or all(isinstance(leaf, Interrupted) for leaf in _leaves(error))):
             guard.hold(attempt.dry_replay.stop(may_wait=True))
 
@@ -204,6 +206,8 @@ def _fail(attempt: Attempt, error: BaseException) -> None:
     if (delay := _delay(decisive)) is not None:
         failure["retry_after_seconds"] = delay
     with lease.lock:
+        if isinstance(decisive, OutcomeUnknown) and attempt.caught.has_unknown_outcome(decisive.checkpoint):
+            failure["outcome_unknown"] = decisive.checkpoint
         if isinstance(error, Diverged):
             failure |= {"diverged": True} if lease.reports_divergence else {}
         elif names := attempt.caught.to_forget(error, attempt.history.last_sequence):
@@ -225,13 +229,20 @@ def _unwrapped(error: BaseException) -> BaseException:
     return error
 
 
-def _precedence(error: BaseException) -> tuple[bool, bool, float, bool]:
-    """In a group, an error that forbids a retry comes first, and then the one that asks for the longest delay.
+def _precedence(error: BaseException) -> tuple[bool, bool, bool, float, bool]:
+    """In a group, an unknown outcome comes first, then an error that forbids a retry, and then the longest delay.
 
     A cancellation comes last, so that a failed compensation is retried.
     """
     is_retryable = not isinstance(error, NonRetryableError)
-    return is_retryable, not isinstance(error, RetryLater), -(_delay(error) or 0), isinstance(error, Cancelled)
+    is_known = not isinstance(error, OutcomeUnknown)
+    return (
+        is_known,
+        is_retryable,
+        not isinstance(error, RetryLater),
+        -(_delay(error) or 0),
+        isinstance(error, Cancelled),
+    )
 
 
 def _delay(error: BaseException) -> float | None:

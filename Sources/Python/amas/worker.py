@@ -120,6 +120,7 @@ class Worker:
         gateway_only: bool = ...,
         read_only_tools: Sequence[str] = ...,
         read_only_nodes: Sequence[str] = ...,
+        once_tools: Sequence[str] = ...,
         child_task_types: Sequence[str] = ...,
         cancel_grace_seconds: int = ...,
         **definition: object,
@@ -134,6 +135,8 @@ class Worker:
         With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
         The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
         and decides the approvals of those in `public_approvals`.
+
+        A framework's tools in `once_tools` never run twice; see `Checkpoint`.
 
         With `record_days`, the cluster keeps its completed tasks that long for backtests. A backtest may run the
         framework's tools in `read_only_tools`, and the LangGraph nodes in `read_only_nodes`. `gateway_only` declares

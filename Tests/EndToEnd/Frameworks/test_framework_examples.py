@@ -73,4 +73,5 @@ def test_no_finished_model_call_is_paid_again_and_no_tool_repeats(cluster, clien
     assert client.stream(task.id).text() == f"Turn 1. Turn 2. Turn 3. {answer}"
     tools = await_spans(cluster, task_id, "execute_tool", 4)
     assert [span["gen_ai.tool.name"] for span in tools] == ["order_status"] * 3 + ["refund"]
+    assert len({span["gen_ai.tool.call.id"] for span in tools}) == 4
     assert {span["gen_ai.agent.name"] for span in await_spans(cluster, task_id, "chat", len(turns))} == {agent}

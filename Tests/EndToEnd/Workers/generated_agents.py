@@ -22,18 +22,21 @@ STYLES = ["argument", "dataclass", "lambda", "hidden"]
 CODE_STYLES = ["own function", "own lambda"]
 LEAVES = ["effect", "effect", "fallback", "retry loop", "retry policy", "approval"]
 WAITS = ["delay", "receive", "timeout", "children", "race", "rejection"]
+EXPLICIT = ["caught once", "settled once", "contest"]
 COMPOSITES = ["sequence", "loop", "nested", "parallel", "parallel", "group", "pool", "as completed"]
 JITTER_SECONDS = 0.002
 WAIT_SECONDS = 0.03
 
 
-def generate(seed, has_waits=False):
+def generate(seed, has_waits=False, has_once=False):
     choices, labels = random.Random(seed), itertools.count()
 
     def node(depth):
         kind = choices.choice(COMPOSITES if depth == 0 else LEAVES if depth == 3 else LEAVES + COMPOSITES[: 8 // depth])
         if has_waits and kind in LEAVES:
             kind = choices.choice([kind, *WAITS])
+        if has_once and kind not in COMPOSITES:
+            kind = choices.choice([kind, *EXPLICIT])
         head = [kind, f"n{next(labels)}", choices.choice(NAMES), choices.choice(STYLES)]
         count = {"sequence": 2, "loop": 1, "nested": 1, "parallel": choices.randint(2, 3), "group": 2}.get(kind, 0)
         return head + [node(depth + 1) for _ in range(count)]
@@ -95,6 +98,11 @@ class World:
         self._labels = {}
         self._first_keys = {}
         self._tried = set()
+        # The functions with `once` that must not start again, and the values of those that have had their effect.
+        self._started = set()
+        self._mailed = {}
+        # By label, the winner of a race and the first attempt that has seen it.
+        self._winners = {}
 
     def point(self, ctx):
         with self._lock:
@@ -117,6 +125,40 @@ class World:
             self.sent[label] += 1
         self.point(ctx)
         return f"{label}:{zlib.crc32(work.previous.encode())}"
+
+    def mail(self, ctx, label):
+        """An effect without an idempotency key."""
+        with self._lock:
+            if label in self._started:
+                self.problems.append(f"{label} has started twice")
+            self._started.add(label)
+        try:
+            self.point(ctx)
+            self._mailed[ctx.idempotency_key] = f"{label}:sent"
+            self.point(ctx)
+        except amas.RetryLater:
+            self._started.discard(label)
+            raise
+        return f"{label}:sent"
+
+    def settlement(self, label):
+        """What a user decides after asking the receiver. Every other one asks for the function to run again."""
+        if self.points % 2 and f"{label}:sent" in self._mailed.values():
+            return True, f"{label}:sent"
+        self._started.discard(label)
+        return False, None
+
+    def contend(self, ctx, label):
+        if label in self._winners and ctx.attempt > self._winners[label][1]:
+            self.problems.append(f"a replay has run a contestant of {label}")
+        self.point(ctx)
+        return random.random()
+
+    def check_winner(self, ctx, label, winner):
+        if self._winners.setdefault(label, (winner, ctx.attempt))[0] != winner:
+            self.problems.append(f"{label} has another winner, {winner}")
+        self.point(ctx)
+        return f"{label}:won"
 
     def check_value(self, label, value):
         if not value.startswith(f"{label}:"):
@@ -152,6 +194,10 @@ class Body:
 
 def named(name, style, label):
     return amas.Checkpoint(name, key=label) if style == "key" else name
+
+
+def once(label):
+    return amas.Checkpoint("mail", key=label, once=True)
 
 
 def with_own_code(style, call, label):
@@ -246,6 +292,21 @@ class ThreadedAgent:
                     messages.append(self.ctx.select([f"{label} a", f"{label} b"]).value)
                     self.world.point(self.ctx)
                 return by_topic(messages)
+            case "caught once":
+                try:
+                    return self.ctx.step(once(label), self.world.mail, self.ctx, label)
+                except amas.OutcomeUnknown:
+                    return self.ctx.step("check", str, f"{label}:sent")
+            case "settled once":
+                return self.ctx.step(once(label), self.world.mail, self.ctx, label)
+            case "contest":
+                contestants = {
+                    "one": lambda: self.contend(label),
+                    "two": lambda: [self.contend(label), self.contend(label)],
+                    "silence": lambda: self.ctx.receive("silence"),
+                    "timer": lambda: self.ctx.delay(0),
+                }
+                return self.world.check_winner(self.ctx, label, self.ctx.race(name, contestants))
             case "rejection":
                 return self.step(name, style, label, rejection(self.ctx, name, label))
             case "approval":
@@ -270,6 +331,10 @@ class ThreadedAgent:
                     for job in [pool.submit(self.drain, items, results, name, style, label) for _ in range(2)]:
                         job.result()
                 return "+".join(sorted(results))
+
+    def contend(self, label):
+        time.sleep(jitter())
+        return self.ctx.step("contend", self.world.contend, self.ctx, label)
 
     def drain(self, items, results, name, style, label):
         while True:
@@ -332,6 +397,21 @@ class AsyncAgent:
                 return "+".join(task.data for task in await self.ctx.ajoin(ids))
             case "race":
                 return by_topic([await self.race(label) for _ in range(4)])
+            case "caught once":
+                try:
+                    return await self.ctx.astep(once(label), self.mail, label)
+                except amas.OutcomeUnknown:
+                    return await self.ctx.astep("check", str, f"{label}:sent")
+            case "settled once":
+                return await self.ctx.astep(once(label), self.mail, label)
+            case "contest":
+                contestants = {
+                    "one": lambda: self.contend(label, 1),
+                    "two": lambda: self.contend(label, 2),
+                    "silence": lambda: self.ctx.areceive("silence"),
+                    "timer": lambda: self.ctx.adelay(0),
+                }
+                return self.world.check_winner(self.ctx, label, await self.ctx.arace(name, contestants))
             case "rejection":
                 return await self.step(name, style, label, rejection(self.ctx, name, label))
             case "approval":
@@ -367,6 +447,14 @@ class AsyncAgent:
                     done = value.partition(":")[0]
                     results.append(await self.step(f"after {name}", visible(style), f"after {done}", value))
                 return "+".join(sorted(results))
+
+    async def mail(self, label):
+        await asyncio.sleep(jitter())
+        return self.world.mail(self.ctx, label)
+
+    async def contend(self, label, count):
+        await asyncio.sleep(jitter())
+        return [await self.ctx.astep("contend", self.world.contend, self.ctx, label) for _ in range(count)]
 
     async def race(self, label):
         racers = [asyncio.create_task(self.ctx.areceive(f"{label} {side}")) for side in "ab"]

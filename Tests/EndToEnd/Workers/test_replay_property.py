@@ -51,9 +51,9 @@ def messages_for(program):
     return [(topic, f"{topic}{number}") for number in (2, 1) for topic in random.sample(topics, len(topics))]
 
 
-def check_program(program, style, faults, serve, run, expire, emitted=lambda task: task.stream.values()):
+def check_program(program, style, faults, serve, run, expire, emitted=lambda task: task.stream.values(), worlds=None):
     """`run` takes an agent's ID, parameters and messages, and returns the finished task."""
-    worlds = {}
+    worlds = {} if worlds is None else worlds
 
     def generated(ctx):
         world = worlds[ctx.parameters["world"]]
@@ -102,6 +102,30 @@ def test_in_memory(memory, serve_in_memory, seed, has_waits, style, version):
     serve = functools.partial(serve_in_memory, version=version)
     check_program(generate(seed, has_waits), style, FAULTS, serve, run, memory.expire)
     assert [line["message"] for task in memory.tasks for line in task.lines if line.get("divergence")] == []
+
+
+@pytest.mark.parametrize("version", [None, "1"])
+@pytest.mark.parametrize("style", AGENTS)
+@pytest.mark.parametrize("seed", seeds("0:60", "4:7"))
+def test_once_and_race(memory, serve_in_memory, seed, style, version):
+    """The world reports a function with `once` that starts twice unasked, and a race with another winner."""
+    worlds, settled = {}, []
+
+    def run(agent, parameters, messages):
+        task = run_to_end(memory, memory.submit(agent, parameters), messages)
+        while name := task.unknown_checkpoint:
+            label = task.checkpoints[name]["error"]["arguments"]["label"]
+            memory.settle(task, name, *worlds[parameters["world"]].settlement(label))
+            settled.append(label)
+            run_to_end(memory, task, messages)
+        return task
+
+    memory.approves_all = False
+    program = generate(seed, has_waits=seed % 2, has_once=True)
+    check_program(
+        program, style, FAULTS, functools.partial(serve_in_memory, version=version), run, memory.expire, worlds=worlds
+    )
+    assert bool(settled) == ("settled once" in str(program))
 
 
 class EditedRun:

@@ -171,7 +171,7 @@ def test_a_message_for_a_thread_that_could_not_be_cancelled_is_reported(memory, 
     assert may_send.wait(TIMEOUT)
     memory.send(task, "go", 1)
     assert task.finished.wait(TIMEOUT) and task.status == "completed"
-    assert ("'go' went to a thread that the agent had tried to cancel" in caplog.text) == cancels
+    assert ("'go' went to a thread that the agent no longer waits for" in caplog.text) == cancels
 
 
 def test_a_long_delay_costs_three_calls(memory, serve_in_memory):

@@ -21,6 +21,7 @@ from .._replay.order import Order
 from .._replay.tree import Call, Level
 from .._transport.flushes import Writing, run_blocking
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
+from . import once
 from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
 from .background import BackgroundWrite, result_of
 from .holding import Delays
@@ -50,6 +51,9 @@ class Steps:
     def begin(self, call: Call) -> None:
         if not call.options.name:
             raise invalid_name("")
+        if call.options.once:
+            once.check_allowed(self._attempt, call)
+        self._attempt.observer.note_call(call)
         level = call.branch.level
         with self._attempt.lease.lock:
             call.branch.check_not_replaced()
@@ -175,13 +179,27 @@ class Steps:
             if self._attempt.guard.is_strict and call.branch.fork and not is_on_event_loop():
                 # Other branches may store what depends on this function, and a replay must know that it had begun.
                 self.store.reserve(call)
-            if cancellation.replaces(call, self._attempt.history):
-                raise Cancelled
+            if self._starts_once(call):
+                run_blocking(self.store.reserving(call))
+            self._check_start(call, function)
             with checkpoint_span(self._attempt.lease, call.name):
                 value = self._try_repeatedly(call, function)
         except BaseException as error:
             return run_blocking(self._finishing(call, None, error))
         return run_blocking(self._finishing(call, value, None))
+
+    def _starts_once(self, call: Call) -> bool:
+        """Whether a function that must not run twice needs its reservation now."""
+        if not call.options.once or once.has_started(call):
+            return False
+        return not cancellation.replaces(call, self._attempt.history)
+
+    def _check_start(self, call: Call, function: Callable[[], object]) -> None:
+        """Raises the outcome of a call whose function must not start."""
+        if once.has_started(call):
+            raise once.unknown_outcome(call, function)
+        if cancellation.replaces(call, self._attempt.history):
+            raise Cancelled
 
     def _try_repeatedly(self, call: Call, function: Callable[[], object]) -> object:
         failures = 0
@@ -242,11 +260,10 @@ class Steps:
     async def _execute_async(self, call: Call, function: Callable[[], object]) -> Outcome:
         value, failure = None, None
         try:
-            if not self.store.is_prepared(call):
+            if call.options.once or not self.store.is_prepared(call):
                 call.reservation = BackgroundWrite(self._preparing(call), call.branch, self._executor).start()
-                await asyncio.shield(asyncio.wrap_future(call.reservation))
-            if cancellation.replaces(call, self._attempt.history):
-                raise Cancelled
+                await result_of(call.reservation)
+            self._check_start(call, function)
             with checkpoint_span(self._attempt.lease, call.name):
                 value = await self._try_repeatedly_async(call, function)
         except GeneratorExit:
@@ -280,6 +297,8 @@ class Steps:
         elif call.needs_reservation:
             yield from self.store.reserving(call)
             call.needs_reservation = False
+        if self._starts_once(call):
+            yield from self.store.reserving(call)
 
     def _admit(self, call: Call, function: Callable[[], object]) -> None:
         self._attempt.observer.note_function_start(call, function)
@@ -288,7 +307,7 @@ class Steps:
         call.started_seconds = self._attempt.lease.elapsed()
         if call.entry:
             call.branch.has_rerun_call = True
-        elif call.has_key and not cancellation.applies_to(call):
+        elif call.has_key and not call.options.once and not cancellation.applies_to(call):
             is_reordered = bool(level.checkpoints and level.checkpoints.is_reordered)
             # With a version, code that renames the call after a crash must notice that its key may have been used.
             call.needs_reservation = level.is_parallel or is_reordered or self._attempt.guard.is_strict
@@ -331,7 +350,7 @@ class Steps:
     def _finishing(self, call: Call, value: object, error: BaseException | None) -> Writing[Outcome]:
         """Stores the outcome, and never raises."""
         try:
-            if call.reservation and call.is_inside_retry:
+            if call.reservation and (call.is_inside_retry or call.options.once):
                 # If it arrived during the next try, that would find its name taken, and get another idempotency key.
                 yield None
                 wait([call.reservation])
@@ -366,7 +385,8 @@ class Steps:
         if is_abandoned and any(outer.keeps_output for outer in call.branch.enclosing_calls()):
             # Stored without that output, it would wait for a cancellation that nothing causes in a replay.
             return
-        if self._attempt.suspension is not None and not (is_abandoned and call.keeps_output):
+        is_own = once.has_started(call) or (is_abandoned and call.keeps_output)
+        if self._attempt.suspension is not None and not is_own:
             # The suspension may have caused the error, for example by closing a client.
             for outer in call.branch.enclosing_calls():
                 outer.is_spoiled = True

@@ -18,7 +18,8 @@ from .._transport.lease import DOWNLOAD_SECONDS, NoRoomForChild, check_size
 from .._values import conversion, exceptions
 from .._values.annotations import return_annotation
 from .._values.encoding import clean, decode_large, encode, encode_large, is_small
-from ..errors import Cancelled, Error, NonRetryableError
+from ..checkpoint import FrameworkCheckpoint, Settled
+from ..errors import Cancelled, Error, NonRetryableError, OutcomeUnknown
 from .attempt import RELEASE, Attempt
 
 TOOL_NAME_BYTES: int = 256
@@ -79,7 +80,7 @@ class Store:
         run_blocking(self.reserving(call))
 
     def reserving(self, call: Call) -> Writing[None]:
-        yield from self._writing(call, {"pending": True})
+        yield from self._writing(call, {"pending": True, "once": "started"} if call.options.once else {"pending": True})
         call.is_reserved = True
 
     def discard_deferred(self, outer: Call) -> None:
@@ -106,7 +107,7 @@ class Store:
         return restored
 
     def save_error(self, call: Call, error: BaseException) -> None:
-        if call.is_inside_retry:
+        if call.is_inside_retry and not call.options.once:
             with self._attempt.lease.lock:
                 self._deferred.append(Raised(call, error, tick(), None))
         else:
@@ -114,6 +115,7 @@ class Store:
 
     def save_abandonment(self, call: Call, topic: str | None = None) -> None:
         """Records that the agent has cancelled the call. `topic` is that of a message which it has left unread."""
+        self._attempt.observer.note_abandonment(call)
         marker = asyncio.CancelledError("the agent has cancelled the call")
         vars(marker)["seconds"] = self._attempt.lease.elapsed()
         if topic:
@@ -144,6 +146,8 @@ class Store:
             stored = entry.content.pop("value")
         with self._attempt.lease.lock:
             self._attempt.caught.note_value(call)
+        if entry.once == "settled":
+            return self._settled_value(call, stored)
         if not (entry.identity and entry.identity.is_typed):
             return stored
         try:
@@ -151,6 +155,16 @@ class Store:
         except Exception as error:
             problem = f"the stored value of checkpoint {call.name!r} does not fit its function's annotation: {error}"
             self._attempt.suspend(self._attempt.guard.mismatch(problem))
+
+    def _settled_value(self, call: Call, stored: object) -> object:
+        """A user has written this JSON."""
+        if isinstance(call.options, FrameworkCheckpoint):
+            return Settled(stored)
+        try:
+            return conversion.from_typed_json(stored, _annotation(call))
+        except Exception as error:
+            problem = f"the settled value of checkpoint {call.name!r} does not fit its function's annotation: {error}"
+            self._attempt.suspend(NonRetryableError(f"{problem}. Settle it again with another value."))
 
     def _raise_again(self, call: Call, entry: Entry, stored: dict[str, Any]) -> NoReturn:
         try:
@@ -250,7 +264,11 @@ class Store:
             description["doubtful_stream"] = True
         if call.recording and (output := call.recording()):
             description["attachment"] = self._attach("output", output)
-        run_blocking(self._writing(call, {"error": description}))
+        content: dict[str, object] = {"error": description}
+        if isinstance(error, OutcomeUnknown) and error.checkpoint == call.name:
+            description["arguments"] = json.loads(lease.redact(encode(call.shown_arguments).decode()))
+            content["once"] = "unknown"
+        run_blocking(self._writing(call, content))
         with lease.lock:
             self._attempt.caught.note_error(call, error, None)
 
@@ -265,6 +283,9 @@ class Store:
             fields["ended"] = lease.elapsed()
             if call.options.tool and lease.reports_tools:
                 fields["tool"] = clean(call.options.tool, TOOL_NAME_BYTES)
+            call_id = call.options.tool_call_id if isinstance(call.options, FrameworkCheckpoint) else None
+            if call_id and lease.reports_tool_call_ids:
+                fields["tool_call_id"] = clean(call_id, TOOL_NAME_BYTES)
             call.recording = None
             for topic, attached in call.attachments:
                 yield None
@@ -280,7 +301,7 @@ class Store:
             if value and isinstance(error, NonRetryableError):
                 raise
             self._attempt.suspend(error)
-        if not response["stored"] and "pending" not in content:
+        if not response["stored"] and ("pending" not in content or call.options.once):
             self._attempt.suspend(Error(f"checkpoint {call.name!r} already has other content; the step must replay it"))
         if response.get("cancelling"):
             lease.is_cancelling = True
@@ -296,7 +317,7 @@ class Store:
             is_late = "pending" in content and call.name in self._attempt.history.checkpoints.entries
             if call.name.startswith(ATTACHMENT_PREFIX):
                 self._attempt.history.attachments[call.name] = Entry(call.name, None, 0, content)
-            elif call.is_inside_retry and not is_late:
+            elif call.is_inside_retry and (call.options.once or not is_late):
                 self._attempt.history.checkpoints.add(Entry(call.name, call.identity, 0, stored, call))
 
 

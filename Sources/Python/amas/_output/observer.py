@@ -9,6 +9,12 @@ from .sender import Outbox
 class Observer:
     """Ignores all events. A production worker has no other observer."""
 
+    def note_call(self, call: Call, is_request: bool = False) -> None:
+        """The agent makes a call. `is_request` is true for one of `request_approval`."""
+
+    def note_abandonment(self, call: Call) -> None:
+        """The agent has cancelled the call."""
+
     def note_function_start(self, call: Call, function: Callable[[], object]) -> None:
         """A checkpoint's function is about to run. `function` is bound to its arguments."""
 

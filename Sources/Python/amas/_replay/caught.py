@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from .._values.exceptions import members_of
-from ..errors import RetryLater
+from ..errors import OutcomeUnknown, RetryLater
 from .clock import tick
 from .tree import Branch, Call
 
@@ -47,18 +47,24 @@ class CaughtErrors:
         causes = _causes(error)
         return next((raised.call for raised in reversed(self._raised) if id(raised.error) in causes), None)
 
+    def has_unknown_outcome(self, name: str) -> bool:
+        """False for an `OutcomeUnknown` that the agent has created itself."""
+        return any(raised.call.name == name and isinstance(raised.error, OutcomeUnknown) for raised in self._raised)
+
     def to_forget(self, final: BaseException, last_sequence: int) -> list[str]:
         causes = _causes(final)
         effects = [raised.call for raised in self._raised if raised.call.has_read_key]
         answered = set() if isinstance(final, RetryLater) else set().union(*map(_causes, self._answered))
-        retried = causes - answered
+        # The checkpoints around an unknown outcome must run again to get the user's decision.
+        retried = causes - (answered - {id(raised.error) for raised in self._raised if _is_unknown(raised.error)})
         fatal = [raised for raised in self._raised if id(raised.error) in retried]
         others = [
             raised
             for raised in self._raised[: -MOST_FORGOTTEN - 1 : -1]
             if id(raised.error) not in causes and not self._is_history(raised, effects, last_sequence)
         ]
-        return [raised.call.name for raised in fatal + others][:MOST_FORGOTTEN]
+        failed = {raised.call for raised in self._raised}
+        return [raised.call.name for raised in fatal + others if not _is_final(raised, failed)][:MOST_FORGOTTEN]
 
     def _is_history(self, raised: Raised, effects: list[Call], last_sequence: int) -> bool:
         if raised.sequence is not None:
@@ -68,6 +74,17 @@ class CaughtErrors:
             return True
         # A fallback or a second try that has failed may still have had its effect, so only its own key is safe.
         return any(follows(raised, call.branch, call.started) for call in effects)
+
+
+def _is_unknown(error: BaseException) -> bool:
+    return isinstance(error, OutcomeUnknown) or isinstance(error.__cause__, OutcomeUnknown)
+
+
+def _is_final(raised: Raised, failed: set[Call]) -> bool:
+    """Whether no later attempt may call the function: it must not run twice, or an outer checkpoint has a value."""
+    if raised.call.options.once:
+        return not isinstance(raised.error, RetryLater)
+    return any(outer.is_stored and outer not in failed for outer in raised.call.branch.enclosing_calls())
 
 
 def follows(raised: Raised, branch: Branch, started: int) -> bool:

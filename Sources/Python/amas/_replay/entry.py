@@ -29,6 +29,11 @@ class Entry:
         return bool(self.content.get("pending"))
 
     @property
+    def once(self) -> str | None:
+        """For a function that must not run twice: `started`, `unknown` or `settled`."""
+        return self.content.get("once")
+
+    @property
     def error(self) -> dict[str, Any] | None:
         return self.content.get("error")
 

@@ -32,6 +32,10 @@ from .paths import RUN_TIMELINE, UNKNOWN, block_path, child_path
 from .predecessors import Predecessor, Predecessors, merged
 
 
+class LostRace(Interrupted):
+    """Unwinds a contestant of `ctx.race`."""
+
+
 class Owner(Protocol):
     """What a tree needs from its attempt."""
 
@@ -169,8 +173,11 @@ class Branch:
         # True if it has failed with an error of its own, and not through a suspension or a cancellation.
         self.has_error: bool = False
         self.is_interrupted: bool = False
-        # True in an executor's job that keeps running although the agent has called `future.cancel()`.
+        # True in an executor's job whose future the agent has cancelled, or has stopped waiting for.
         self.is_unwanted: bool = False
+        # True in a contestant of `ctx.race`, and once another has won.
+        self.is_contestant: bool = False
+        self.has_lost: bool = False
         # True once it has seen that the task is cancelled. Its later checkpoints then run; see `is_compensating`.
         self.is_compensating: bool = False
         # The exception that its parent was handling when it started; see `handled_error`.
@@ -346,7 +353,7 @@ class Branch:
         return next((run.level.prefix + run.timeline for run in runs), "")
 
     def check_not_replaced(self) -> None:
-        """Stops a branch that a failed try has left behind. The caller holds the attempt's lock.
+        """Stops a branch that a failed try or a race has left behind. The caller holds the attempt's lock.
 
         If `fails` raises and the retry policy calls `both` again, the first try's `slow` may make no further call:
 
@@ -356,10 +363,16 @@ class Branch:
             await ctx.astep(amas.Checkpoint("both", retry=amas.RetryPolicy()), both)
         """
         level = self.level
+        if level.call and any(branch.has_lost for branch in self.lineage()):
+            raise LostRace("another contestant has won the race")
         while level.call:
             if level.is_replaced:
                 raise Interrupted(f"checkpoint {level.call.name!r} has begun its next try")
             level = level.call.branch.level
+
+    @property
+    def is_in_race(self) -> bool:
+        return bool(self.level.call) and any(branch.is_contestant for branch in self.lineage())
 
     def enclosing_calls(self) -> list["Call"]:
         """The checkpoints whose functions this branch is inside, from the innermost."""
@@ -467,6 +480,8 @@ class Call:
         self.is_spoiled: bool = False
         self.has_returned: bool = False
         self.is_stored: bool = False
+        # What a user sees of a call whose outcome is unknown.
+        self.shown_arguments: object = None
 
         # Its output.
         # True for a call from an `except` or `finally` clause during an exception.

@@ -63,6 +63,8 @@ class Lease:
         # False in a cluster that would reject the fields for a divergence.
         self.reports_divergence: bool = "divergence" in job.get("features", ())
         self.reports_tools: bool = "tool_spans" in job.get("features", ())
+        self.reports_tool_call_ids: bool = "tool_call_ids" in job.get("features", ())
+        self.supports_once: bool = "once" in job.get("features", ())
         self.pid: int = os.getpid()
         # Guards the state of the attempt. A finalizer that logs may run while its thread holds the lock.
         self.lock: threading.RLock = threading.RLock()

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._backtests.backtest import Backtest
+from .._checkpoints import once
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.holding import Delays
 from .._checkpoints.match_checks import check_subject
@@ -20,7 +21,7 @@ from .._replay.paths import UNKNOWN
 from .._replay.tree import Call
 from .._transport.lease import checked_json
 from ..checkpoint import Checkpoint, RecordedAs
-from ..errors import Cancelled, Rejected
+from ..errors import Cancelled, NonRetryableError, Rejected
 
 
 def request(
@@ -37,12 +38,16 @@ def request(
         raise invalid_name(name)
     details = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
     branch = attempt.branch()
+    once.refuse_inside(attempt, branch, "an approval request")
+    if branch.is_in_race:
+        attempt.suspend(NonRetryableError("request_approval would stop all contestants of a race; use ctx.approval"))
     # Without a branch only the arguments identify the request, and a subject may change between attempts.
     arguments = (details or subject,) if branch.path == UNKNOWN else (subject, details)
     # An adapter's name for the request has the ID of a tool call. The recorded details are those of the decision.
     kind = f"approval {subject if subject and branch.enclosing_run() else name}"
     recorded_as = RecordedAs(kind, () if details else (subject,))
     call = Call(Checkpoint(name), branch, request, arguments, {}, site, recorded_as=recorded_as)
+    attempt.observer.note_call(call, is_request=True)
     if isinstance(steps, Backtest):
         return _granted(call, steps.decision(call, subject, details))
     call.follows_new_work = not details and attempt.guard.follows_new_work(call)

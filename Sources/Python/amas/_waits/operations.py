@@ -9,6 +9,7 @@ from collections.abc import Callable, Coroutine, Generator, Iterable, Iterator, 
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
+from .._checkpoints import once
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.steps import Steps
 from .._checkpoints.store import CancelledChild, NewChild, NewTurn
@@ -227,6 +228,8 @@ class Operations:
             name = f"(spawn) {clean(str(request.task['task_type']), LABEL_BYTES)}"
             arguments = digest_of([json.dumps(request.task, sort_keys=True)]), request.is_detached
         branch = self._attempt.branch()
+        if isinstance(request, _WaitFor):
+            once.refuse_inside(self._attempt, branch, f"ctx.{request.verb}")
         recorded_as = _recorded_as(request, branch) if self._attempt.lease.is_recorded else AS_CALLED
         call = Call(Checkpoint(name), branch, _returning, arguments, {}, site, has_key=False, recorded_as=recorded_as)
         call.started_seconds = self._attempt.lease.elapsed()

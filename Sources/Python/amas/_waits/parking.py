@@ -119,9 +119,9 @@ class Parking:
         self._check()
 
     def wake_receivers(self) -> None:
-        """Called when a message was put back. The caller holds the attempt's lock."""
+        """Called when a message was put back, or a wait was given up. The caller holds the attempt's lock."""
         for parked in self._parked:
-            if self._has_unread(parked.wait):
+            if parked.wait.is_abandoned or self._has_unread(parked.wait):
                 parked.wake()
 
     @property
@@ -135,7 +135,7 @@ class Parking:
     def _enter(self, parked: Parked) -> None:
         attempt = self._attempt
         with attempt.lease.lock:
-            if self._has_unread(parked.wait):
+            if parked.wait.is_abandoned or self._has_unread(parked.wait):
                 parked.wake()
                 return
             if len(self._parked) >= MOST_WAITS:

@@ -11,6 +11,7 @@ import logging
 import math
 import threading
 import time
+from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
 from .._checkpoints.attempt import RELEASE, Attempt
@@ -18,20 +19,21 @@ from .._checkpoints.holding import Delays
 from .._checkpoints.steps import Steps, finished_entry, unwrap
 from .._checkpoints.turns import pass_turn, wait_for_turn, wait_for_turn_async
 from .._replay.entry import Entry
-from .._replay.tree import Branch, Call
+from .._replay.tree import Branch, Call, Level, LostRace
 from .._transport.flushes import run_blocking
 from .._transport.lease import CALL_SECONDS
 from .._values.encoding import encode
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from .parking import Parking, Wait
 from .readiness import Readiness
+from .threads import ThreadWaits
 from .unread import Unread, UnreadMessage, marker_of
 
 Outcome = dict[str, Any]
 
 UNWANTED_MESSAGE: str = (
-    "in %s, a message on the topic %r went to a thread that the agent had tried to cancel. "
-    "A thread cannot be cancelled: race with ctx.select or ctx.areceive"
+    "in %s, a message on the topic %r went to a thread that the agent no longer waits for. "
+    "A thread cannot be cancelled: use ctx.race or ctx.select"
 )
 
 # The task's journal gets its records too.
@@ -41,18 +43,21 @@ log: logging.Logger = logging.getLogger("amas.waits")
 class Waits:
     def __init__(self, attempt: Attempt, steps: Steps) -> None:
         self.parking: Parking = Parking(attempt, self._is_ready, lambda wait: bool(self._first_unread(wait)))
+        self.threads: ThreadWaits = ThreadWaits(attempt)
         self._attempt: Attempt = attempt
         self._steps: Steps = steps
         self._unread: Unread = Unread(attempt.history)
         self._readiness: Readiness = Readiness()
         # A message that may yet be put back must not be overtaken by the next one.
         self._taking: threading.Lock = threading.Lock()
+        # The latest wait of each branch inside a race.
+        self._racing: dict[Branch, Wait] = {}
 
     def run(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
         """The wait keeps its place before later ones until `operation` ends, so that a join can read its results."""
         for delay in self._steps.match(call, may_wait=True):
             time.sleep(delay)
-        wait = Wait(call, conditions)
+        wait = self._open(call, conditions, is_sync=True)
         # Nothing can cancel this call or return before it, so it may take a message as soon as that is sent.
         is_alone = self._attempt.activity.is_sequential and not call.branch.level.is_parallel
         wait.receives = is_alone and bool(wait.topics and self._attempt.lease.flusher)
@@ -60,6 +65,8 @@ class Waits:
         try:
             self._attempt.check()
             if entry := finished_entry(call):
+                if call.branch.is_in_race and (entry.was_abandoned or call.name in self._unread.cancelled):
+                    raise LostRace("it has lost the race in an earlier attempt")
                 wait.outcome = cast(Outcome, self._steps.store.replay(call, entry))
                 wait_for_turn(call, is_replay=True)
             else:
@@ -67,6 +74,7 @@ class Waits:
                 self._wait(wait)
         finally:
             pass_turn(call)
+        _check_wanted(wait)
         outcome = self._deliver(wait)
         if outcome["kind"] == "message" and _is_unwanted(call.branch):
             log.warning(UNWANTED_MESSAGE, self._attempt.lease.job["task_id"], outcome["topic"])
@@ -77,6 +85,7 @@ class Waits:
         if call.branch.level.is_parallel and not self._register(wait):
             self.parking.park(wait)
         while not wait.outcome:
+            _check_wanted(wait)
             for earlier, seconds in self._readiness.earlier(wait):
                 concurrent.futures.wait([earlier], seconds)
             self._steps.take_ticket(call)
@@ -88,7 +97,7 @@ class Waits:
     async def run_async(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
         for delay in self._steps.match(call, may_wait=True):
             await asyncio.sleep(delay)
-        wait = Wait(call, conditions)
+        wait = self._open(call, conditions, is_sync=False)
         try:
             await self._attempt.guard.hold_async(self._clearance(wait))
             self._attempt.check()
@@ -107,6 +116,35 @@ class Waits:
         finally:
             pass_turn(call)
         return self._deliver(wait)
+
+    def give_up(self, losers: list[Branch], keeps_pending: bool) -> None:
+        """Stops the losers of a race. A message that one has received without making a further call is put back."""
+        with self._attempt.lease.lock:
+            for loser in losers:
+                loser.has_lost = True
+            waits = [wait for branch, wait in self._racing.items() if any(map(losers.__contains__, branch.lineage()))]
+            given_up = [wait for wait in waits if not wait.is_abandoned and _is_open_or_unread(wait, losers[0].level)]
+            for wait in waits:
+                del self._racing[wait.call.branch]
+            for wait in given_up:
+                wait.is_abandoned = True
+                self._put_back_if_abandoned(wait)
+            self.parking.wake_receivers()
+        for wait in given_up if not self._attempt.lease.is_dry else ():
+            self._store_cancellation(wait, keeps_pending)
+
+    def in_thread(self, function: Callable[[], None]) -> Awaitable[None]:
+        """For the function of a checkpoint that must block."""
+        return self._steps.in_thread(self._attempt.branch().enclosing_calls()[0], function)
+
+    def _open(self, call: Call, conditions: dict[str, Any], is_sync: bool) -> Wait:
+        wait = Wait(call, conditions)
+        self.threads.note(wait, is_sync)
+        if call.branch.is_in_race:
+            with self._attempt.lease.lock:
+                call.branch.check_not_replaced()
+                self._racing[call.branch] = wait
+        return wait
 
     def _clearance(self, wait: Wait) -> Delays:
         if not finished_entry(wait.call):
@@ -221,13 +259,13 @@ class Waits:
             self._unread.put_back(wait.call.name, wait.outcome, self._attempt.lease.elapsed())
             self.parking.wake_receivers()
 
-    def _store_cancellation(self, wait: Wait) -> None:
+    def _store_cancellation(self, wait: Wait, keeps_pending: bool = False) -> None:
         store = self._steps.store
         with wait.writing, contextlib.suppress(Interrupted):
             store.prepare(wait.call)
             if wait.outcome:
                 store.save_abandonment(marker_of(wait.call), topic=wait.outcome.get("topic"))
-            else:
+            elif not keeps_pending:
                 wait.call.identity = wait.call.identity._replace(ticket=None)
                 store.save_abandonment(wait.call)
 
@@ -236,6 +274,19 @@ def _fields(wait: Wait, take: bool) -> dict[str, object]:
     call = wait.call
     fields = {"name": call.name, "call": call.identity.to_text(), "started": call.started_seconds, "take": take}
     return fields | wait.conditions | ({"receive": True} if take and wait.receives else {})
+
+
+def _check_wanted(wait: Wait) -> None:
+    if wait.is_abandoned:
+        raise LostRace("another contestant has won the race")
+
+
+def _is_open_or_unread(wait: Wait, race: Level) -> bool:
+    """A checkpoint inside the race may have stored the message that its function has received."""
+    call = wait.call
+    if not wait.outcome:
+        return not call.has_returned and not finished_entry(call)
+    return wait.outcome["kind"] == "message" and call.branch.last_call is call and call.branch.level is race
 
 
 def _is_unwanted(branch: Branch | None) -> bool:

@@ -17,7 +17,7 @@ from .tool_calls import PublicTools
 JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds", "conversation")
 OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
 PUBLIC_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
-LIST_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes")
+LIST_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes", "once_tools")
 # The cluster does not get these, so they follow the version of the code.
 LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only")
 # An older cluster rejects these fields, so they are sent only if they are switched on.
@@ -26,7 +26,7 @@ LONGEST_GRACE_SECONDS: int = 3_600
 MOST_RECORD_DAYS: int = 365
 
 
-def validate(definition: Mapping[str, object]) -> None:
+def validate(definition: Mapping[str, Any]) -> None:
     """The cluster does not see the definition of a worker whose key may not create agents."""
     for name in "replay_model_calls", "conversation", "gateway_only":
         if not isinstance(value := definition.get(name, False), bool):
@@ -45,6 +45,8 @@ def validate(definition: Mapping[str, object]) -> None:
             raise TypeError(f"{option} is {tools!r}; it must be a list of {noun} names")
         if tools and option in PUBLIC_OPTIONS and not definition.get("conversation"):
             raise ValueError(f"{option} needs conversation=True")
+    if both := set(definition.get("once_tools", ())) & set(definition.get("read_only_tools", ())):
+        raise ValueError(f"the tool {min(both)!r} cannot be in both once_tools and read_only_tools")
 
 
 def create(transport: Transport, definition: Mapping[str, Any]) -> None:
@@ -89,6 +91,7 @@ def with_local_options(
         context._public_tools = tools
         context._read_only_tools = frozenset(definition.get("read_only_tools", ()))
         context._read_only_nodes = frozenset(definition.get("read_only_nodes", ()))
+        context._once_tools = frozenset(definition.get("once_tools", ()))
         if context._backtest:
             context._backtest.is_gateway_only = definition.get("gateway_only", False)
         return function(context)

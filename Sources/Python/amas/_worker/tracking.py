@@ -8,7 +8,6 @@ import functools
 import importlib
 import inspect
 import threading
-import weakref
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
@@ -108,15 +107,44 @@ def _submit(original: Callable[..., Any], parent: Branch, pool: Any, job: Any, /
     activity = attempt_of(parent).activity
     activity.add_thread(work)
     future.add_done_callback(lambda _: activity.remove_thread(work))
-    future.cancel = functools.partial(_cancel, weakref.ref(future), branch)
+    if type(future) is Future:
+        future.__class__ = _JobFuture
+        future._waiters = _Waiters(branch)
     return future
 
 
-def _cancel(reference: "weakref.ref[Future[Any]]", branch: Branch) -> bool:
-    future = reference()
-    is_cancelled = future is not None and type(future).cancel(future)
-    branch.is_unwanted = not is_cancelled
-    return is_cancelled
+class _JobFuture(Future[Any]):
+    """Records in the job's branch whether the agent still wants its result."""
+
+    _waiters: "_Waiters"
+
+    def cancel(self) -> bool:
+        is_cancelled = super().cancel()
+        if not self.done():
+            self._waiters.branch.is_unwanted = True
+        return is_cancelled
+
+    def result(self, timeout: float | None = None) -> Any:
+        try:
+            return super().result(timeout)
+        finally:
+            self._waiters.branch.is_unwanted = not self.done()
+
+
+class _Waiters(list[Any]):
+    """`concurrent.futures.wait` and `as_completed` add themselves to this list of a future for as long as they wait."""
+
+    def __init__(self, branch: Branch) -> None:
+        super().__init__()
+        self.branch: Branch = branch
+
+    def append(self, waiter: object) -> None:
+        super().append(waiter)
+        self.branch.is_unwanted = False
+
+    def remove(self, waiter: object) -> None:
+        super().remove(waiter)
+        self.branch.is_unwanted = not self.branch.is_finished
 
 
 def _start(original: Callable[..., Any], parent: Branch, thread: Any, /) -> Any:

@@ -4,9 +4,12 @@
 
 import contextlib
 import dataclasses
+import functools
+import json
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from langchain_core.messages import ToolMessage
 from langchain_core.runnables import ensure_config
 from langgraph._internal._constants import CONF, CONFIG_KEY_RUNTIME
 from langgraph.config import get_config
@@ -21,7 +24,7 @@ from ._langgraph_notes import GraphNotes, filters_results
 from ._public import showing_tool
 from ._recordings import Recording
 from ._run_notes import enclosing_notes, finish_call
-from ._runs import Unit, digest, label, refuse
+from ._runs import Tool, Unit, digest, label, refuse
 from ._shared_state import unchanged
 
 Original = Callable[..., Any]
@@ -157,7 +160,8 @@ def _declared_arguments(tool: Any, arguments: object) -> object:
 
 def _recorded_arguments(tool: Any, arguments: object) -> object:
     """Leaves out the injected ones, but keeps those that a schema admits without naming them."""
-    if not current()._lease.is_recorded or not isinstance(arguments, dict):
+    is_needed = current()._lease.is_recorded or tool.name in current()._once_tools
+    if not is_needed or not isinstance(arguments, dict):
         return arguments
     injected = {*getattr(tool.args_schema, "model_fields", ()), *tool._injected_args_keys} - tool.args.keys()
     return {name: value for name, value in arguments.items() if name not in injected}
@@ -179,11 +183,18 @@ def _finish(tool: Any, call_id: object, arguments: object, outcome: dict[str, An
 
 def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:
     recorded_as = tool_call(tool.name, _recorded_arguments(tool, arguments) if call_id else arguments)
+    called = Tool(tool.name, str(call_id) if call_id else None, functools.partial(_settled_result, tool.name, call_id))
     if call_id:
-        return Unit(
-            f"{label(tool.name)} {digest(tool.name, call_id)}", execute, tool=tool.name, recorded_as=recorded_as
-        )
-    return Unit(label(tool.name), execute, arguments, tool=tool.name, recorded_as=recorded_as)
+        return Unit(f"{label(tool.name)} {digest(tool.name, call_id)}", execute, tool=called, recorded_as=recorded_as)
+    return Unit(label(tool.name), execute, arguments, tool=called, recorded_as=recorded_as)
+
+
+def _settled_result(tool: str, call_id: object, output: object) -> dict[str, object]:
+    """A call with an ID returns a message."""
+    if not call_id:
+        return {"result": output}
+    text = output if isinstance(output, str) else json.dumps(output, ensure_ascii=False)
+    return {"result": ToolMessage(text, tool_call_id=call_id, name=tool)}
 
 
 def _tool_result(unit: Unit, outcome: dict[str, Any], call_id: object) -> Any:

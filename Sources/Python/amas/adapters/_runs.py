@@ -6,7 +6,7 @@ import functools
 import hashlib
 import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from .._checkpoints.attempt import attempt_of
 from .._checkpoints.divergence import ADVICE, Diverged
@@ -17,9 +17,9 @@ from .._replay.paths import RUN_TIMELINE
 from .._replay.predecessors import merged
 from .._replay.tree import Branch, is_compensating
 from .._values.encoding import clean
-from ..checkpoint import AS_CALLED, FrameworkCheckpoint, RecordedAs, RetryPolicy
+from ..checkpoint import AS_CALLED, FrameworkCheckpoint, RecordedAs, RetryPolicy, Settled
 from ..context import Context, current
-from ..errors import NonRetryableError, Rejected
+from ..errors import NonRetryableError, OutcomeUnknown, Rejected
 from . import _objects
 from ._backtests import INTERNAL, running_backtest
 from ._cancellations import Cancellation
@@ -49,6 +49,8 @@ def is_dry_replay() -> bool:
 
 async def before_unrecorded_tool(name: str) -> None:
     """Ends a dry replay, which must not run a tool that every replay runs."""
+    if name in current()._once_tools:
+        refuse(f"the tool {name!r} is in once_tools, but it is not durable")
     if (backtest := running_backtest()) and name not in current()._read_only_tools:
         backtest.diverge(f"the tool {name!r} is neither durable nor read-only")
     branch = current_branch()
@@ -85,6 +87,15 @@ def wrap(owner: object, name: str, replacement: Callable[..., object], *paramete
     setattr(owner, name, function)
 
 
+class Tool(NamedTuple):
+    """The call of a tool that a `Unit` runs."""
+
+    name: str
+    call_id: str | None
+    # Turns an output that a user has supplied into what the unit's function would have returned.
+    value_for: Callable[[Any], object]
+
+
 class Unit(Opaque):
     """One checkpoint for a function of a framework. Only its name and `identity` recognise it in a replay."""
 
@@ -94,24 +105,33 @@ class Unit(Opaque):
         function: Callable[[], Any],
         *identity: object,
         retry: RetryPolicy | None = None,
-        tool: str | None = None,
+        tool: Tool | None = None,
         recorded_as: RecordedAs = AS_CALLED,
     ) -> None:
         self.has_run: bool = False
         # True if a replay calls the user's callbacks with the stored output.
         self.repeats_callbacks: bool = False
         self._options: FrameworkCheckpoint = FrameworkCheckpoint(
-            name, retry, may_change=not identity, tool=tool, recorded_as=recorded_as
+            name,
+            retry,
+            may_change=not identity,
+            tool=tool.name if tool else None,
+            once=tool is not None and tool.name in current()._once_tools,
+            recorded_as=recorded_as,
+            tool_call_id=tool.call_id if tool else None,
         )
+        self._tool: Tool | None = tool
         self._function: Callable[[], Any] = function
         self._identity: tuple[object, ...] = identity
         self._value: object = None
 
     def run(self) -> Any:
-        return self._result(current().step(self._options, self._call, *self._identity))
+        with _hiding_unknown_outcome():
+            return self._result(current().step(self._options, self._call, *self._identity))
 
     async def run_async(self) -> Any:
-        return self._result(await current().astep(self._options, self._call_async, *self._identity))
+        with _hiding_unknown_outcome():
+            return self._result(await current().astep(self._options, self._call_async, *self._identity))
 
     def _call(self, *_: object) -> object:
         return self._keep(self._function())
@@ -128,8 +148,19 @@ class Unit(Opaque):
             refuse(f"the value of checkpoint {self._options.name!r} cannot be stored: {error}")
 
     def _result(self, stored: object) -> Any:
+        if isinstance(stored, Settled) and self._tool:
+            return self._tool.value_for(stored.output)
         may_be_record = self._options.recorded_as.keeps_equal_record and running_backtest()
         return self._value if self.has_run and not may_be_record else restore(self._options.name, stored)
+
+
+@contextlib.contextmanager
+def _hiding_unknown_outcome() -> Iterator[None]:
+    """Fails the step at once. A model that got this error as a tool's result would call the tool again."""
+    try:
+        yield
+    except OutcomeUnknown as error:
+        current()._attempt.suspend(error)
 
 
 def restore(name: str, stored: object) -> Any:
@@ -263,7 +294,7 @@ class Run:
             try:
                 is_public = tool in self.context._public_tools.approved
                 request = name, f"Call {tool}", {"tool": tool, **details}
-                if self.context._turn:
+                if self.context._turn or self.branch.is_in_race:
                     # The wait has a name of its own, so this records that the run has reached the part.
                     recorded_as = INTERNAL._replace(kind=f"request {tool}", arguments=(details,))
                     await Unit(name, _own_name_async, recorded_as=recorded_as).run_async()

@@ -9,14 +9,14 @@ from ..context import Context
 from . import _objects
 from ._backtests import tool_call
 from ._recordings import Recording, items_before_failure_async
-from ._runs import Run, Unit, refuse
+from ._runs import Run, Tool, Unit, refuse
 
 AddUsage = Callable[[Any, Any], object]
 
 
 async def tool_step(
     run: Run,
-    tool: str,
+    tool: Tool,
     arguments: object,
     title: str,
     function: Callable[[], Awaitable[dict[str, object]]],
@@ -47,7 +47,7 @@ async def tool_step(
     async with run.part_async(title) as name:
         for increase in await items_before_failure_async(name):
             add(usage, increase)
-        unit = Unit(name, call, tool=tool, recorded_as=tool_call(tool, arguments))
+        unit = Unit(name, call, tool=tool, recorded_as=tool_call(tool.name, arguments))
         outcome = await unit.run_async()
     if not unit.has_run and "changed" in outcome:
         _apply(state, outcome["changed"], outcome["removed"])

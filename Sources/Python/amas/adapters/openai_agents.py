@@ -37,7 +37,7 @@ with importing(PACKAGE):
     from ._public import showing_tool
     from ._recordings import Recording, items_before_failure_async, recordings_of
     from ._run_notes import finish_call
-    from ._runs import Run, Unit, digest, label, refuse, wrap
+    from ._runs import Run, Tool, Unit, digest, label, refuse, wrap
     from ._shared_state import tool_step
 
 __all__ = ["ConversationSession", "install"]
@@ -337,13 +337,20 @@ async def _invoke_tool(
 
     run = _running.get()
     title = run.tool_title(function_tool.name, context.tool_call_id, arguments)
+    tool = Tool(function_tool.name, context.tool_call_id, _settled_result)
     outcome = await tool_step(
-        run, function_tool.name, parsed(arguments), title, invoke, context.context, context.usage, agents.Usage.add
+        run, tool, parsed(arguments), title, invoke, context.context, context.usage, agents.Usage.add
     )
     result = outcome["result"]
     if "text" in outcome:
         run.texts[id(result.output)] = result.output, outcome["text"]
     return result
+
+
+def _settled_result(output: object) -> dict[str, object]:
+    """The model gets the text of an output, which for JSON would be Python's notation."""
+    text = output if isinstance(output, str) else json.dumps(output, ensure_ascii=False)
+    return {"result": agents.tool._FunctionToolInvocationResult(text)}
 
 
 def _text_of_output(original: Original, output: object) -> Any:
@@ -392,9 +399,8 @@ def _durable_handoff(run: _AgentRun, handoff: Any) -> Any:
             return {"result": None}
 
         title = run.tool_title(handoff.tool_name, "", arguments)
-        await tool_step(
-            run, handoff.tool_name, parsed(arguments), title, notify, context.context, context.usage, agents.Usage.add
-        )
+        tool = Tool(handoff.tool_name, None, lambda _: {"result": None})
+        await tool_step(run, tool, parsed(arguments), title, notify, context.context, context.usage, agents.Usage.add)
         return target
 
     durable = copy.copy(handoff)

@@ -55,7 +55,7 @@ with importing(PACKAGE):
     from ._public import showing_tool
     from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering
     from ._recordings import record
-    from ._runs import Run, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
+    from ._runs import Run, Tool, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
     from ._shared_state import tool_step
 
 __all__ = ["Durability", "gateway_model"]
@@ -259,7 +259,8 @@ async def _call_tool(
         return {"result": result}
 
     title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
-    return (await tool_step(run, tool, arguments, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
+    called = Tool(tool, ctx.tool_call_id, lambda output: {"result": {"kind": "tool_content_result", "result": output}})
+    return (await tool_step(run, called, arguments, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
 
 
 def _run_of(durability: Durability) -> Run | None:

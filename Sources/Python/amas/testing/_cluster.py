@@ -127,11 +127,23 @@ class MemoryCluster:
             task.error = None
             task.instructions = None
             task.failure_reason = ""
+            task.unknown_checkpoint = None
             task.failures = 0
             task.finished_sequence = 0
             task.start_deadline(self.now)
             task.finished.clear()
             self.move(task, "queued")
+
+    def settle(self, task: MemoryTask, name: str, has_happened: bool, value: object = None) -> None:
+        """Decides an unknown outcome, and resumes the task."""
+        with self.changed:
+            entry = task.checkpoints.get(name, {})
+            if entry.get("once") not in ("unknown", "settled"):
+                raise ValueError(f"{task.agent} has no checkpoint {name!r} whose outcome is unknown")
+            settled = {"sequence": next(self.sequence), "value": json.loads(encode(value)), "once": "settled"}
+            again = {"sequence": entry["sequence"], "pending": True, "discarded": True}
+            task.checkpoints[name] = {"name": name, "call": entry["call"], **(settled if has_happened else again)}
+            self.resume(task)
 
     def request_approval(self, task: MemoryTask, request: Json) -> None:
         self.move(task, "waiting_approval")

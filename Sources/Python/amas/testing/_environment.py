@@ -20,6 +20,7 @@ from ..errors import APIError
 from ..worker import Worker
 from ._cluster import MemoryCluster
 from ._conversation import MemoryConversation
+from ._explicit import ExplicitRules
 from ._export import Export, read_step, restore
 from ._interruptions import InterruptingTransport
 from ._messages import discard_from, drop, messages_of
@@ -48,9 +49,11 @@ class Environment:
     Every action returns when all tasks have finished or wait, or raises `TimeoutError` after `timeout` real seconds.
     With `interrupt`, each agent loses its lease after every checkpoint and before its result. With "end", it loses
     it only before its result, so that the replay is compared with an uninterrupted run.
+    `lose_outcomes` names checkpoints whose first outcome is lost, as if the worker had died inside them.
     `models_url` is a server of your own that gets the calls to `ctx.base_url` under /v1.
     With a `version`, which defaults to that of the workers, a replay that diverges fails.
     With `delay_retries`, a task waits for the delay of a `RetryLater`, as on a cluster.
+    With `explicit`, an action raises `ReplayError` if a replay of the agent would rely on an inferred rule.
     """
 
     def __init__(
@@ -62,6 +65,8 @@ class Environment:
         models_url: str = NO_MODELS_URL,
         version: str | None = None,
         delay_retries: bool = False,
+        explicit: bool = False,
+        lose_outcomes: Iterable[str] = (),
     ) -> None:
         if interrupt not in (False, True, "end"):
             raise ValueError(f"interrupt is {interrupt!r}; it must be False, True or 'end'")
@@ -79,8 +84,11 @@ class Environment:
                 self._cluster, models_url, self._worker._runner.attempts, interrupt == "end"
             )
             self._problems = transport.problems
+        transport.lose_outcomes = {lose_outcomes} if isinstance(lose_outcomes, str) else set(lose_outcomes)
         self._worker._connect = lambda: transport
         self._worker._runner.create_observer = RelayDetector
+        if explicit:
+            self._worker._runner.create_observer = lambda attempt: ExplicitRules(attempt, self._problems.append)
         track_queues()
         for agent in agents:
             if isinstance(agent, Worker):
@@ -358,10 +366,9 @@ class Run:
 
         `from_checkpoint` discards that checkpoint and the later ones.
         """
-        if self.status not in ("failed", "replayed"):
-            raise self._wrong_state("be resumed")
-        if self._task.turn and list(self._cluster.conversation_of[self._task].turns)[-1] is not self._task:
-            raise AssertionError(f"{self.task_type} cannot be resumed: its conversation has a later turn")
+        self._check_resumable()
+        if self._task.unknown_checkpoint:
+            raise self._wrong_state("be resumed without settle()")
         with self._cluster.changed:
             if from_checkpoint is not None and from_checkpoint not in self._task.checkpoints:
                 names = list(self._task.checkpoints)
@@ -370,6 +377,12 @@ class Run:
             if from_checkpoint is not None:
                 discard_from(self._task, from_checkpoint)
         self._cluster.resume(self._task)
+        self._environment._settle()
+
+    def settle(self, checkpoint: str, *, happened: bool, value: object = None) -> None:
+        """Resumes a task whose checkpoint has an unknown outcome: with `value`, or by calling its function again."""
+        self._check_resumable()
+        self._cluster.settle(self._task, checkpoint, happened, value)
         self._environment._settle()
 
     def result(self) -> Any:
@@ -398,6 +411,12 @@ class Run:
             else:
                 self._cluster.reject(self._task, user, reason)
         self._environment._settle()
+
+    def _check_resumable(self) -> None:
+        if self.status not in ("failed", "replayed"):
+            raise self._wrong_state("be resumed")
+        if self._task.turn and list(self._cluster.conversation_of[self._task].turns)[-1] is not self._task:
+            raise AssertionError(f"{self.task_type} cannot be resumed: its conversation has a later turn")
 
     def _wrong_state(self, action: str) -> AssertionError:
         error = f" ({self.error})" if self.error else ""

@@ -37,13 +37,17 @@ def discard_from(task: MemoryTask, name: str) -> None:
     entries = list(filter(is_discarded, task.checkpoints.values()))
     task.model_responses = [each for each in task.model_responses if not is_inside(each, entries)]
     _discard(task, entries, start, {})
+    task.checkpoints[name].pop("once", None)
 
 
 def _discard(task: MemoryTask, entries: list[Json], start: float, flags: Json) -> None:
     for entry in entries:
-        kept = {
+        kept: Json = {
             field: entry[field] for field in ("name", "call", "sequence", "follows_dropped_message") if field in entry
         }
+        if "once" in entry:
+            # Only a resume from this very checkpoint calls its function again.
+            kept["once"] = "started"
         task.checkpoints[entry["name"]] = kept | {"pending": True, "discarded": True} | flags
     task.model_responses = [each for each in task.model_responses if each.get("sequence", 0) < start]
     task.approvals = {name: each for name, each in task.approvals.items() if each["sequence"] < start}

@@ -83,6 +83,8 @@ class MemoryTask:
     instructions: Json | None = None
     # The `reason` of its `error_details` if it has failed.
     failure_reason: str = ""
+    # The checkpoint whose unknown outcome has failed it.
+    unknown_checkpoint: str | None = None
     # True if its next claim is a dry replay, whose outcome is then in `replay`.
     is_dry: bool = False
     replay: Json = field(default_factory=dict)
@@ -191,13 +193,14 @@ class MemoryTask:
             "conversation": self.turn,
             "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
             "dry_replay": self.is_dry,
-            "features": ["divergence", "flush"],
             **self.exported_job,
+            "features": ["divergence", "flush", "once"],
         }
 
     def document(self) -> Json:
         """The task as a join returns it."""
         reason = self.failure_reason if self.status == "failed" else self.status
+        subject = {"subject": self.unknown_checkpoint} if self.unknown_checkpoint else {}
         return {
             "task_id": self.id,
             "title": self.fields.get("title", self.agent),
@@ -205,6 +208,6 @@ class MemoryTask:
             "status": self.status,
             "result": {"data": self.data} if self.status == "completed" else None,
             "summary": self.summary,
-            "error_details": {"reason": reason, "message": self.error} if self.error else None,
+            "error_details": {"reason": reason, "message": self.error, **subject} if self.error else None,
             "cost_usd": 0,
         }

@@ -32,6 +32,9 @@ class MemoryTransport(Transport):
     def __init__(self, cluster: MemoryCluster, models_url: str = NO_MODELS_URL) -> None:
         super().__init__(models_url, "memory-key", None)
         self.cluster: MemoryCluster = cluster
+        # The checkpoints whose first outcome in each task is lost with the lease.
+        self.lose_outcomes: set[str] = set()
+        self._lost: set[tuple[MemoryTask, str]] = set()
         self._calls: dict[str, Callable[[MemoryTask, Json], object]] = {
             "/work/checkpoint": self._checkpoint,
             "/work/checkpoints": self._checkpoints,
@@ -218,12 +221,19 @@ class MemoryTransport(Transport):
         return other
 
     def _checkpoint(self, task: MemoryTask, request: Json) -> Json:
-        known = task.checkpoints.get(request["name"])
-        is_free = not known or ("pending" in known and "pending" not in request)
+        name = request["name"]
+        if name in self.lose_outcomes and "pending" not in request and (task, name) not in self._lost:
+            self._lost.add((task, name))
+            self.cluster.expire(task.lease)
+            self.leased(task.lease)
+        known = task.checkpoints.get(name)
+        starts_once = request.get("once") == "started" and "once" not in (known or {})
+        is_free = not known or ("pending" in known and ("pending" not in request or starts_once))
         if is_free:
             if (child := request.get("cancel_child")) is not None:
                 self.cluster.cancel(self._child_to_cancel(task, child))
-            self.store(task, request, {key: request[key] for key in ("value", "error", "pending") if key in request})
+            content: Json = {key: request[key] for key in ("value", "error", "pending", "once") if key in request}
+            self.store(task, request, {"once": known["once"], **content} if known and "once" in known else content)
         return {"stored": is_free, "cancelling": task.is_cancelling}
 
     def _checkpoints(self, task: MemoryTask, request: Json) -> Json:
@@ -318,8 +328,11 @@ class MemoryTransport(Transport):
 
     def _fail(self, task: MemoryTask, error: Json) -> None:
         for name in error.get("forget", []):
-            if task.checkpoints.get(name, {}).pop("error", None):
-                task.checkpoints[name]["pending"] = True
+            entry = task.checkpoints.get(name, {})
+            if entry.get("once") != "unknown" and entry.pop("error", None):
+                entry.pop("once", None)
+                entry["pending"] = True
+        task.unknown_checkpoint = error.get("outcome_unknown")
         task.failures += 1
         task.traceback = error["traceback"]
         task.retry_after_seconds = error.get("retry_after_seconds")
@@ -327,6 +340,7 @@ class MemoryTransport(Transport):
             self.cluster.retry(task, task.retry_after_seconds or 0)
         else:
             reason = "diverged" if error.get("diverged") else "max_attempts" if error["retry"] else "agents_failed"
+            reason = "outcome_unknown" if task.unknown_checkpoint else reason
             self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"], reason)
 
 

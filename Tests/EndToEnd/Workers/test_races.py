@@ -1,0 +1,130 @@
+"""`ctx.race`, threads that lose a race, and the test environment's option `explicit`."""
+
+import asyncio
+import threading
+from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
+from datetime import date
+
+import amas
+import pytest
+from amas.testing import Environment, ReplayError
+from support import TIMEOUT
+
+
+@pytest.fixture
+def start():
+    environments = []
+
+    def submit(function, **options):
+        environments.append(Environment(timeout=TIMEOUT, **options))
+        environments[-1].add(function, "agent")
+        return environments[-1].submit("agent")
+
+    yield submit
+    for environment in environments:
+        environment.__exit__(None, None, None)
+
+
+def in_threads(ctx):
+    contestants = {"note": lambda: ctx.receive("note"), "go": lambda: ctx.approval("go"), "late": lambda: ctx.delay(60)}
+    winner = ctx.race("first", contestants)
+    return [winner.key, winner.value.reason if winner.key == "go" else winner.value, ctx.receive("note", 3_600)]
+
+
+async def in_tasks(ctx):
+    contestants = {
+        "note": lambda: ctx.areceive("note"),
+        "go": lambda: ctx.aapproval("go"),
+        "late": lambda: ctx.adelay(60),
+    }
+    winner = await ctx.arace("first", contestants)
+    return [winner.key, winner.value.reason if winner.key == "go" else winner.value, await ctx.areceive("note", 3_600)]
+
+
+@pytest.mark.parametrize("agent", [in_threads, in_tasks])
+@pytest.mark.parametrize("interrupt", [False, True])
+def test_each_wait_can_win_after_a_suspension_and_the_losers_give_up(start, agent, interrupt):
+    message, approved, silent = (start(agent, interrupt=interrupt, explicit=True) for _ in range(3))
+    message.send("note", 1)
+    assert message.approvals == []
+    approved.approve(reason="fine")
+    for run in message, approved:
+        run.send("note", 2)
+    assert [run.result() for run in (message, approved, silent)] == [
+        ["note", 1, 2],
+        ["go", "fine", 2],
+        ["late", None, None],
+    ]
+
+
+def test_the_winner_keeps_its_type_and_a_replay_runs_no_contestant(start):
+    calls, released = [], threading.Event()
+
+    def today() -> date:
+        calls.append(1)
+        return date(2030, 1, 2)
+
+    run = start(lambda ctx: ctx.race("first", {"slow": released.wait, "date": today}).value.year, interrupt="end")
+    released.set()
+    assert (run.result(), calls) == (2030, [1])
+
+
+def test_the_error_of_the_first_contestant_is_the_outcome(start):
+    def agent(ctx):
+        try:
+            ctx.race("first", {"bad": lambda: int("x"), "late": lambda: ctx.delay(60)})
+        except ValueError:
+            return ctx.step("fallback", str, "caught")
+
+    assert start(agent, interrupt=True).result() == "caught"
+
+
+def test_a_thread_that_has_lost_a_race_fails_the_step_instead_of_taking_a_message(start):
+    def agent(ctx):
+        pool = ThreadPoolExecutor(2)
+        wait([pool.submit(ctx.receive, "note"), pool.submit(ctx.delay, 0.05)], return_when=FIRST_COMPLETED)
+        return ctx.receive("note")
+
+    with pytest.raises(amas.TaskFailed, match=r"Use ctx\.race"):
+        start(agent, interrupt="end").result()
+
+
+async def chains(ctx):
+    async def chain(name):
+        await ctx.astep(name, int)
+
+    await asyncio.gather(*map(chain, "ab"))
+
+
+async def timeout(ctx):
+    with ctx.branch("wait"):
+        waiting = asyncio.create_task(ctx.areceive("note"))
+    await ctx.astep("other", asyncio.sleep, 0.05)
+    waiting.cancel()
+    await asyncio.wait([waiting])
+
+
+@pytest.mark.parametrize(
+    ("agent", "remedy"),
+    [
+        (lambda ctx: [ctx.step("page", int, number) for number in range(2)], "Give each call a key"),
+        (lambda ctx: ctx.request_approval("go"), "Use ctx.approval"),
+        (chains, "ctx.branch"),
+        (timeout, "Use ctx.race"),
+    ],
+)
+def test_explicit_says_what_to_write(start, agent, remedy):
+    with pytest.raises(ReplayError, match=remedy):
+        start(agent, explicit=True).result()
+
+
+def test_explicit_accepts_keys_and_branches(start):
+    async def agent(ctx):
+        async def chain(name):
+            with ctx.branch(name):
+                return await ctx.astep("quote", str, name)
+
+        pages = [ctx.astep(amas.Checkpoint("page", key=number), int, number) for number in range(2)]
+        return await asyncio.gather(*pages, *map(chain, "ab"))
+
+    assert start(agent, explicit=True, interrupt=True).result() == [0, 1, "a", "b"]
