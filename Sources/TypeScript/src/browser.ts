@@ -2,8 +2,8 @@
 
 import { conversationPath, isFinished, LONG_POLL_SECONDS, strongQuery, taskPath } from "./client/requests.ts";
 import { Stream, Transcript } from "./client/streams.ts";
+import { disconnected, either, readJson, send } from "./transport/fetch.ts";
 import {
-  decode,
   EndpointFailure,
   errorOf,
   Failover,
@@ -157,7 +157,7 @@ export class Conversation {
   #request<Value>(path: string, options: CallOptions, read: (response: Response) => Promise<Value>): Promise<Value> {
     const attempt = async (url: string, mayRenew: boolean): Promise<Value> => {
       const token = this.#currentToken();
-      const response = await send(`${url}/api/v1${path}`, await token, options);
+      const response = await send(options.body ? "POST" : "GET", `${url}/api/v1${path}`, await token, options);
       if (response.ok) return read(response);
       const error = errorOf(response.status, response.statusText, await response.text().catch(disconnected));
       // Concurrent requests share one renewal.
@@ -182,43 +182,4 @@ export class Conversation {
       });
     return this.#token;
   }
-}
-
-/** `fetch` with a limit on silence, because a paused node or a changed network closes no connection. */
-async function send(url: string, token: string, options: CallOptions): Promise<Response> {
-  const { body, timeoutSeconds = REQUEST_SECONDS } = options;
-  const silence = new AbortController();
-  const timed = <Value>(promise: Promise<Value>): Promise<Value> => {
-    const timer = setTimeout(() => silence.abort(new Error("timed out")), timeoutSeconds * 1_000);
-    return promise.finally(() => clearTimeout(timer));
-  };
-  const request: RequestInit = {
-    method: body ? "POST" : "GET",
-    headers: new Headers({ ...options.headers, authorization: `Bearer ${token}` }),
-    body: body as BodyInit,
-    signal: either(silence.signal, options.signal),
-    // With the cache, a browser delays a request until an equal one has its response.
-    cache: "no-store",
-  };
-  const response = await timed(fetch(url, request)).catch(disconnected);
-  if (!response.body || response.status === 204) return response;
-  const reader = response.body.getReader();
-  const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
-    const { value } = await timed(reader.read());
-    if (value) controller.enqueue(value);
-    else controller.close();
-  };
-  return new Response(new ReadableStream({ pull, cancel: () => reader.cancel() }), response);
-}
-
-async function readJson(response: Response): Promise<Json> {
-  return decode(await response.text().catch(disconnected));
-}
-
-function disconnected(error: Error): never {
-  throw new EndpointFailure(error);
-}
-
-function either(own: AbortSignal, other: AbortSignal | undefined): AbortSignal {
-  return other ? AbortSignal.any([own, other]) : own;
 }

@@ -1,5 +1,7 @@
 /** The errors of the package. This file also runs in browsers. */
 
+import { brand } from "./values/brands.ts";
+
 /** An RFC 9457 document. */
 export interface Problem {
   type?: string;
@@ -79,6 +81,20 @@ export class Rejected extends NonRetryableError {
   }
 }
 
+/**
+ * The function of a checkpoint with `once` had started, but its outcome is not stored. It is not called again. Catch it
+ * to check with the receiver. Uncaught, it fails the step until a user settles it.
+ */
+export class OutcomeUnknown extends NonRetryableError {
+  override name = "OutcomeUnknown";
+  readonly checkpoint: string;
+
+  constructor(checkpoint: string) {
+    super(`the outcome of the checkpoint "${checkpoint}" is unknown: an earlier attempt had started it`);
+    this.checkpoint = checkpoint;
+  }
+}
+
 /** The task was cancelled, and the agent may compensate. Throw it again to end the task as cancelled. */
 export class Cancelled extends Error {
   override name = "Cancelled";
@@ -95,3 +111,6 @@ export class Interrupted extends Error {
 
 /** A replay has left the stored path. It ends the attempt, and is never thrown in an agent. */
 export class Diverged extends NonRetryableError {}
+
+brand({ AmasError, Unavailable, APIError, AccessDenied });
+brand({ NonRetryableError, RetryLater, Rejected, OutcomeUnknown, Cancelled, Interrupted, Diverged });

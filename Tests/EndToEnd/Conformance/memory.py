@@ -123,6 +123,9 @@ class MemoryClient:
             self._call("pin", task_id, version)
         self._call("resume", task_id, from_checkpoint, list(drop_messages))
 
+    def settle(self, task_id: str, checkpoint: str, happened: bool, value: object = None) -> None:
+        self._call("settle", task_id, checkpoint, happened, value)
+
     def move(self, task_id: str, version: str, force: bool = False, dry_run: bool = False) -> dict:
         divergence = None if force else self._call("replay", task_id, version)
         if not dry_run:

@@ -70,6 +70,27 @@ def test_rule_1_the_loser_of_a_race_takes_no_message(run):
     assert run.finish().data == "only"
 
 
+@scenario("contest")
+def test_rule_1_a_stored_race_keeps_its_winner_and_its_losers_take_no_message(run):
+    run.submit("contest").await_passed("winner")
+    run.send("note", "only")
+    assert run.finish().data == ["work", run.value("work"), "only"]
+
+
+def test_rule_1_a_replay_runs_no_contestant_of_a_stored_race(queue):
+    worker = queue.start("contest", lease_seconds=LEASE_SECONDS)
+    run = queue.new_run()
+    run.hold("act", "work")
+    run.hold("act", "after")
+    run.submit("contest").await_report("act", "work")
+    run.send("note", "first", "second")
+    run.await_report("act", "after")
+    worker.crash()
+    queue.start("contest")
+    assert run.finish().data == ["note", "first", "second"]
+    assert run.acts == ["work", "after", "after"]
+
+
 @scenario("fallback")
 def test_rule_2_a_caught_error_is_raised_again_with_its_class(run):
     run.fail("card", "declined", times=1)

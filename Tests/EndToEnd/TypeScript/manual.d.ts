@@ -11,7 +11,8 @@ declare global {
   type Context = amas.Context;
   const ctx: Context, worker: amas.Worker, client: amas.Client, task: amas.Task;
   const Cancelled: typeof amas.Cancelled, Rejected: typeof amas.Rejected, Transcript: typeof amas.Transcript;
-  const durableTools: typeof amas.durableTools, Environment: typeof testing.Environment;
+  const durableTools: typeof amas.durableTools, streamReply: typeof amas.streamReply;
+  const Environment: typeof testing.Environment;
 
   // The application.
   type Order = { id: string };
@@ -20,7 +21,7 @@ declare global {
   const user: { id: string };
   const book: Helper, bookFlight: Helper, charge: Helper, chargeCard: Helper, download: Helper, getQuote: Helper;
   const issueTicket: Helper, pay: Helper, releaseFlight: Helper, reply: Helper, ship: Helper, show: Helper;
-  const cancelOrder: Helper, summarise: Helper, total: Helper, transfer: Helper;
+  const cancelOrder: Helper, sendMail: Helper, summarise: Helper, total: Helper, transfer: Helper;
   const findOrder: Helper & Tool, refund: Helper & Tool;
   function askModel(message: unknown): AsyncIterable<string>;
 
@@ -29,7 +30,8 @@ declare global {
     constructor(gateway: Gateway);
     responses: { create(request: { model: string; input: string }): Promise<{ output_text: string }> };
   }
-  function createOpenAI(gateway: Gateway): { chat(model: string): unknown };
+  function createOpenAI(gateway: Gateway): { (model: string): unknown; chat(model: string): unknown };
+  function streamText(options: object): { fullStream: AsyncIterable<{ type: string }> };
   function generateText(options: object): Promise<{ text: string }>;
   function stepCountIs(count: number): unknown;
 }

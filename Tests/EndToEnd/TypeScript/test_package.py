@@ -4,6 +4,8 @@ import json
 import os
 import re
 import shutil
+import signal
+import subprocess
 import tarfile
 import tomllib
 from pathlib import Path
@@ -158,3 +160,62 @@ def test_the_error_of_a_listener_does_not_stop_the_worker(project, dev_node, cli
     program.write_text(THROWING_LISTENER)
     with running_worker(dev_node, "listener", typescript.NODE, program):
         assert len({client.run("listener", {}, timeout=TIMEOUT).data for _ in range(3)}) == 1
+
+
+SECOND_COPY = """
+import { Worker } from "amas";
+import { Environment } from "amas/testing";
+import * as other from "./other.mjs";
+
+const worker = new Worker("copies", { logger: null });
+worker.agent("copies", (ctx) =>
+  ctx.step("refuse", () => Promise.reject(new other.NonRetryableError(`attempt ${other.current().attempt}`))),
+);
+console.log((await new Environment(worker).submit("copies")).error);
+"""
+
+
+def test_a_minified_second_copy_shares_the_errors_and_the_context(project):
+    (project / "other.ts").write_text('export * from "amas";')
+    options = ["--bundle", "--minify", "--platform=node", "--format=esm", "--outfile=other.mjs"]
+    execute(typescript.ESBUILD, "other.ts", *options, cwd=project)
+    (project / "copies.mjs").write_text(SECOND_COPY)
+    assert execute(typescript.NODE, project / "copies.mjs", timeout=TIMEOUT).strip() == "attempt 1"
+
+
+EDGE_FUNCTION = """
+import { Client } from "amas/client";
+
+const client = new Client({ url: process.argv[2], token: process.env.KEY });
+const task = await client.submit("echo", {}, { traceparent: `00-${"a".repeat(32)}-${"b".repeat(16)}-01` });
+console.log((await client.wait(task.id)).status);
+"""
+
+
+def test_the_client_needs_no_module_of_node(project, dev_node):
+    (project / "edge.ts").write_text(EDGE_FUNCTION)
+    options = ["--bundle", "--platform=neutral", "--outfile=edge.mjs"]
+    execute(typescript.ESBUILD, "edge.ts", *options, cwd=project)
+    assert "import.meta" not in (project / "edge.mjs").read_text()
+    output = execute(typescript.OLDEST_NODE, project / "edge.mjs", dev_node.url, env={"KEY": dev_node.key})
+    assert output.strip() == "completed"
+
+
+WEB_SERVER = """
+import { createServer } from "node:http";
+import { Worker } from "amas";
+
+createServer().listen(0, "127.0.0.1");
+new Worker("embedded").agent("embedded", () => "served").run();
+"""
+
+
+def test_a_web_server_with_a_worker_ends_on_sigterm(project, dev_node):
+    (project / "server.mjs").write_text(WEB_SERVER)
+    with subprocess.Popen([typescript.NODE, project / "server.mjs"], env=dev_node.environment) as process:
+        try:
+            eventually(lambda: dev_node.send("GET", "/api/v1/agents/embedded").status == 200, "the worker")
+            process.terminate()
+            assert process.wait(TIMEOUT) == -signal.SIGTERM
+        finally:
+            process.kill()

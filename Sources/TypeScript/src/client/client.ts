@@ -1,6 +1,8 @@
-import { readFile } from "node:fs/promises";
-import { basename } from "node:path";
+import type * as files from "node:fs/promises";
+import type { Loader } from "../transport/dev-node.ts";
+import { FetchTransport, loadIfPresent } from "../transport/fetch-transport.ts";
 import { sleep } from "../transport/http-failover.ts";
+import type { ClientTransport } from "../transport/transport.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
 import { bodyOf, type ClientOptions, Connection, once, TRANSFER_SECONDS, type WaitOptions } from "./connection.ts";
@@ -10,6 +12,8 @@ import { readEvents, Stream } from "./streams.ts";
 
 export interface SubmitOptions extends TaskFields {
   idempotencyKey?: string;
+  /** The parent of the task's trace. The default is OpenTelemetry's active span, and null sends none. */
+  traceparent?: string | null;
   /** Any other field of `POST /api/v1/tasks`, in camel case. */
   [field: string]: unknown;
 }
@@ -30,6 +34,13 @@ export interface ResumeOptions {
   budgetUsd?: number;
   /** Removes the messages with these journal IDs, and discards what followed a received one. */
   dropMessages?: readonly string[];
+}
+
+export interface Settlement {
+  happened: boolean;
+  value?: unknown;
+  /** The checkpoint's step, if several have failed at one of this name. */
+  step?: string;
 }
 
 export interface BacktestOptions {
@@ -57,7 +68,17 @@ export class Client {
 
   constructor(options: ClientOptions = {}) {
     if (typeof options !== "object") throw new TypeError("a client takes options: new Client({ url, token })");
-    this.#connection = new Connection(options);
+    this.#connection = new Connection(options, this.createTransport(options));
+  }
+
+  /** @internal */
+  protected createTransport(options: ClientOptions): ClientTransport {
+    return new FetchTransport(options);
+  }
+
+  /** @internal */
+  protected get loader(): Loader {
+    return loadIfPresent;
   }
 
   /** Ends unfinished calls. Idle connections do not keep the process alive, so it is optional. */
@@ -110,6 +131,16 @@ export class Client {
   /** Continues a failed task or a dead letter from its checkpoints, with the same idempotency keys. */
   resume(taskId: string, { fromCheckpoint, ...options }: ResumeOptions = {}): Promise<Task> {
     return this.#control(taskId, "resume", { from: fromCheckpoint, ...options });
+  }
+
+  /**
+   * Resumes a task that has failed with `outcome_unknown`, whose `error_details.subject` is the checkpoint. If the effect
+   * has `happened`, the checkpoint returns `value`. Otherwise its function runs again.
+   */
+  async settle(taskId: string, checkpoint: string, { happened, value, step }: Settlement): Promise<Task> {
+    if (typeof happened !== "boolean") throw new TypeError("settle needs { happened: true } or { happened: false }");
+    const settle = { checkpoint, outcome: happened ? "happened" : "run_again", value };
+    return this.#control(taskId, "resume", { settle, step });
   }
 
   /** Moves a waiting task after a dry replay. `force` skips that, and `dryRun` only returns its outcome. */
@@ -200,14 +231,20 @@ export class Client {
 
   /** Uploads bytes or the file at a path, and returns `upload:ID` for a task's `target`. */
   async upload(source: string | Uint8Array, options: { name?: string } = {}): Promise<string> {
-    const name = options.name ?? (typeof source === "string" && basename(source));
+    const name = options.name ?? (typeof source === "string" && source.split(/[/\\]/).at(-1));
     if (!name) throw new TypeError("an upload of bytes needs a name, such as sales.csv");
     const upload = await this.#connection.call("POST", `/uploads${query({ name })}`, {
-      body: (typeof source === "string" ? await readFile(source) : source) as Uint8Array,
+      body: (typeof source === "string" ? await this.#readFile(source) : source) as Uint8Array,
       headers: { "content-type": "application/octet-stream" },
       timeoutSeconds: TRANSFER_SECONDS,
     });
     return `upload:${upload.upload_id}`;
+  }
+
+  #readFile(path: string): Promise<Uint8Array> {
+    const module = this.loader<typeof files | undefined>("node:fs/promises");
+    if (!module) throw new TypeError("this runtime cannot read a file; upload its bytes");
+    return module.readFile(path);
   }
 
   async #control(taskId: string, action: string, fields: object): Promise<Task> {

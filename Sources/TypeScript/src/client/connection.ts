@@ -1,10 +1,10 @@
 /** The calls that a client and its conversations share. */
 
-import { randomUUID } from "node:crypto";
 import { AmasError } from "../errors.ts";
-import { type ConnectionOptions, HttpTransport } from "../transport/http.ts";
+import type { ConnectionOptions } from "../transport/credentials.ts";
 import { REQUEST_SECONDS, retryFor, sleep } from "../transport/http-failover.ts";
-import type { CallOptions } from "../transport/transport.ts";
+import type { CallOptions, ClientTransport } from "../transport/transport.ts";
+import { brand } from "../values/brands.ts";
 import { type Json, snakeCased, stringify } from "../values/json.ts";
 import { type Task, taskOf } from "../values/task.ts";
 import { isFinished, LONG_POLL_SECONDS, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.ts";
@@ -34,18 +34,20 @@ export class TaskFailed extends AmasError {
   }
 }
 
+brand({ TaskFailed });
+
 /** Options in camel case, which become a request's body. */
 type Fields = Json;
 
 export const TRANSFER_SECONDS = 70;
 
 export class Connection {
-  readonly transport: HttpTransport;
+  readonly transport: ClientTransport;
   readonly #retrySeconds: number;
   readonly #preferences: string[];
 
-  constructor(options: ClientOptions) {
-    this.transport = new HttpTransport(options);
+  constructor(options: ClientOptions, transport: ClientTransport) {
+    this.transport = transport;
     this.#retrySeconds = options.retrySeconds ?? 30;
     this.#preferences = options.minimal ? ["return=minimal"] : [];
   }
@@ -102,8 +104,18 @@ export function bodyOf(fields: Fields): string {
 }
 
 /** A write that takes effect once, however often it is repeated. */
-export function once({ idempotencyKey, signal, ...fields }: Fields): CallOptions {
-  return { body: bodyOf(fields), headers: { "idempotency-key": idempotencyKey || randomUUID() }, signal };
+export function once({ idempotencyKey, traceparent, signal, ...fields }: Fields): CallOptions {
+  const headers = { "idempotency-key": idempotencyKey || crypto.randomUUID(), ...traceHeaders(traceparent) };
+  return { body: bodyOf(fields), headers, signal };
+}
+
+/** The default is the active span of OpenTelemetry, whose API keeps its state under this symbol. */
+function traceHeaders(traceparent: string | null | undefined): Record<string, string> {
+  if (traceparent) return { traceparent };
+  const { propagation, context } = (globalThis as Json)[Symbol.for("opentelemetry.js.api.1")] ?? {};
+  const carrier: Record<string, string> = {};
+  if (context) propagation?.inject(context.active(), carrier, { set: Reflect.set });
+  return traceparent !== null && carrier.traceparent ? { traceparent: carrier.traceparent } : {};
 }
 
 function now(): number {

@@ -14,6 +14,8 @@ export interface TurnOptions extends TaskFields {
   /** Shows the turn to the holders of the conversation's tokens. */
   public?: boolean;
   idempotencyKey?: string;
+  /** The parent of the turn's trace. The default is OpenTelemetry's active span, and null sends none. */
+  traceparent?: string | null;
 }
 
 export interface TokenLimits {

@@ -1,8 +1,13 @@
+/** `amas/client`. It imports none of Node's modules, and needs only `fetch`. */
+
+export { AccessDenied, AmasError, APIError, Unavailable } from "../errors.ts";
+export type { Task, TaskFields } from "../values/task.ts";
 export {
   type BacktestOptions,
   Client,
   type DecisionOptions,
   type ResumeOptions,
+  type Settlement,
   type SubmitOptions,
 } from "./client.ts";
 export { type ClientOptions, TaskFailed, type WaitOptions } from "./connection.ts";

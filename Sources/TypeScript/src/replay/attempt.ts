@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Interrupted } from "../errors.ts";
 import { type Lease, NoRoomForChild } from "../transport/lease.ts";
-import type { ErrorClasses } from "../values/stored-errors.ts";
+import type { ErrorClasses } from "../values/error-classes.ts";
 import { digest } from "../values/text.ts";
 import { CaughtErrors } from "./caught-errors.ts";
 import { History } from "./history.ts";
@@ -36,6 +36,8 @@ export interface Host {
   idleSeconds: number;
   settleSeconds: number;
   warn(message: string): void;
+  /** Only a test with `explicit` has it. It gets what the agent does, and what to write instead. */
+  onInference?: (attempt: Attempt, finding: string, remedy: string) => void;
 }
 
 /** Where a backtest takes part in an attempt. */
@@ -76,6 +78,8 @@ export class Attempt {
   callCount = 0;
   /** The running requests that are no calls, such as those for a model. */
   requests = 0;
+  /** True if its running work is not expected to finish. */
+  isStalled = false;
   #resolveEnded: (ending: Ending) => void = () => {};
   #review?: NodeJS.Timeout;
   #interruptions = 0;
@@ -135,7 +139,8 @@ export class Attempt {
   /** Waits for running work, for up to `settleSeconds`. */
   async settle(isRunning: () => boolean): Promise<void> {
     const start = this.lease.elapsed;
-    while (isRunning() && !this.lease.signal.aborted && this.lease.elapsed < start + this.host.settleSeconds) {
+    const mayFinish = (): boolean => !this.isStalled && !this.lease.signal.aborted;
+    while (isRunning() && mayFinish() && this.lease.elapsed < start + this.host.settleSeconds) {
       await sleep(SETTLE_MILLISECONDS);
     }
   }
@@ -145,8 +150,13 @@ export class Attempt {
    * is not unwound, because its `catch` may have effects.
    */
   interrupt(level: Level, reject: (error: Interrupted) => void): void {
-    if (level.call || this.ending?.kind === "suspension" || ++this.#interruptions > MOST_INTERRUPTIONS) return;
-    setImmediate(reject, this.lease.signal.reason ?? new Interrupted("the attempt has ended"));
+    if (level.call || this.ending?.kind === "suspension") return;
+    this.refuse(reject, this.lease.signal.reason ?? new Interrupted("the attempt has ended"));
+  }
+
+  /** Rejects a call that does not run. */
+  refuse(reject: (error: Error) => void, error: Error): void {
+    if (++this.#interruptions <= MOST_INTERRUPTIONS) setImmediate(reject, error);
   }
 
   /** Frees the slot of an agent that only waits, and later suspends it. Called whenever a call parks or finishes. */

@@ -1,7 +1,9 @@
 /** `ctx.branch` and `ctx.patched`. */
 
+import { NonRetryableError } from "../errors.ts";
 import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, store, warnOfNextItem } from "./calls.ts";
+import { reportRace } from "./inferences.ts";
 import { type Key, labelOf } from "./names.ts";
 import { endBranch, startAwaitable } from "./races.ts";
 import { type Awaitable, Branch, type Call, type Level, type Outcome } from "./tree.ts";
@@ -19,6 +21,8 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
   let outcome: Outcome;
   try {
     outcome = { value: await body(branch) };
+    if (branch.swallowedCancellation) throw branch.swallowedCancellation;
+    checkToolsCalled(attempt, branch);
   } catch (error) {
     outcome = { error };
   }
@@ -30,6 +34,14 @@ export async function runBody(attempt: Attempt, branch: Branch, body: Body): Pro
     attempt.fail(error);
   }
   return outcome;
+}
+
+/** With its own `toolApproval`, the AI SDK leaves out the tool and returns as if it had finished. */
+function checkToolsCalled(attempt: Attempt, { uncalledTools, hasLost }: Branch): void {
+  const [tool] = uncalledTools.values();
+  if (tool === undefined || hasLost) return;
+  const problem = `the model has called the tool ${tool}, which has not run, and no user was asked`;
+  attempt.fail(new NonRetryableError(`${problem}. Pass toolApproval to durableTools, not to the AI SDK.`));
 }
 
 /**
@@ -48,6 +60,7 @@ export async function awaitUnawaited(attempt: Attempt, level: Level, outcome: Ou
   const isUnawaited = (call: Call): boolean =>
     call.branch.level === level &&
     !call.abandon &&
+    !call.branch.hasLost &&
     !call.branch.lineage.some(hasLost) &&
     (call.position >= position || isIgnored(call.promise));
   await attempt.settle(() => !attempt.ending && attempt.hasCall(isUnawaited));
@@ -68,9 +81,12 @@ export function runBranch<Value>(
   const promise: Promise<Value> = guarded(attempt, parent, () => {
     const { level, message } = parent;
     const origin = originOfCall(level.latest);
+    if (attempt.host.onInference) reportRace(attempt, parent, origin, source);
+    attempt.caught.noteRejections(origin, parent.hasItemSource(source));
+    if (!parent.hasItemSource(source)) attempt.caught.noteNextCall(parent, origin);
     const started = startAwaitable(parent, origin, options.background);
     awaitable = started;
-    const use = parent.branchNames.next(labelOf(name), undefined, origin);
+    const use = parent.branchNames.next({ label: labelOf(name) }, origin);
     const branch = new Branch(level, parent, `${use.name}:`, started);
     if (parent.isNextItem(source, branch.isCompensating)) {
       branch.isCompensating = false;

@@ -1,20 +1,23 @@
 /** What all checkpoints and waits have in common: a call gets a name, and is then replayed or run. */
 
-import { Cancelled, Diverged } from "../errors.ts";
+import { Cancelled, Diverged, Interrupted, NonRetryableError, RetryLater } from "../errors.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
-import { causesOf } from "../values/stored-errors.ts";
+import { causesOf, fromStored, toStored } from "../values/stored-errors.ts";
 import { digest } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
 import type { Thrown } from "./caught-errors.ts";
+import { areParallel } from "./continuations.ts";
 import { type Entry, encodeNotes } from "./history.ts";
+import { reportCall, reportRace } from "./inferences.ts";
 import { restoreGivenUp } from "./message-waits.ts";
 import { watchOutcome } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
 import { PromisePath } from "./promise-paths.ts";
 import { startAwaitable } from "./races.ts";
+import { OUTCOME_MARGIN_MILLISECONDS, timingOf } from "./timing.ts";
 import { type Branch, Call, type Outcome, tick } from "./tree.ts";
-import { INTERNAL, originOfCall, Trigger, withTrigger } from "./triggers.ts";
+import { INTERNAL, type Origin, originOfCall, Trigger, withTrigger } from "./triggers.ts";
 
 /** As many as fit into the `call` of a checkpoint. */
 const MOST_TRIGGERS = 24;
@@ -33,15 +36,14 @@ export function perform<Value>(attempt: Attempt, branch: Branch, describe: () =>
 
 export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => Promise<Value>): Promise<Value> {
   const task = attempt.lease.job.task_id;
-  if (attempt.ending?.kind === "suspension") {
+  if (attempt.ending?.kind === "suspension" && !branch.hasLost) {
     attempt.host.warn(`${task} was suspended while it worked beside a wait; put that work into a checkpoint`);
-  } else if (!branch.level.isOpen) {
-    attempt.host.warn(`${task} makes a call in the finished checkpoint "${branch.level.call?.name}"; it does not run`);
   }
   let promise: Promise<Value> | undefined;
   try {
+    if (!branch.level.isOpen) promise = refuseInFinished(attempt, branch);
     // In a running checkpoint the call is still recorded, which shows that the function will not finish.
-    if (!attempt.ending || branch.level.call) promise = action();
+    else if (!attempt.ending || branch.level.call) promise = action();
   } catch (error) {
     attempt.fail(error);
   }
@@ -52,6 +54,20 @@ export function guarded<Value>(attempt: Attempt, branch: Branch, action: () => P
   return returned;
 }
 
+/** A replay does not call the function of a finished checkpoint, so it would not make this call. */
+function refuseInFinished<Value>(attempt: Attempt, branch: Branch): Promise<Value> {
+  const problem =
+    `a call was made in the finished checkpoint "${branch.level.call?.name}", as from a callback that it has ` +
+    "registered; it does not run. Await it inside that checkpoint, or make it from code outside.";
+  if (!branch.hasLost) attempt.host.warn(`${attempt.lease.job.task_id}: ${problem}`);
+  const error = branch.hasLost ? lostRace() : new NonRetryableError(problem);
+  return new Promise((_, reject) => attempt.refuse(reject, error));
+}
+
+export function lostRace(): Interrupted {
+  return new Interrupted("another contestant has won the race");
+}
+
 export function warnOfNextItem(attempt: Attempt, name: string): void {
   const cause = "it seems to be the next item of a loop; if it undoes something, give it { compensation: true }";
   attempt.host.warn(`"${name}" of ${attempt.lease.job.task_id} is cancelled too, because ${cause}`);
@@ -59,15 +75,21 @@ export function warnOfNextItem(attempt: Attempt, name: string): void {
 
 function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   const { history } = attempt;
-  const origin = originOfCall(branch.level.latest);
+  const { level } = branch;
+  if (operation.isOnce || operation.isWait) checkOutsideOnce(branch, operation);
+  const origin = originOfCall(level.latest);
+  if (attempt.host.onInference) reportRace(attempt, branch, origin, operation.source);
+  if (!operation.isWait) noteReaction(attempt, branch, origin, operation);
   const awaitable = startAwaitable(branch, origin, operation.isBackground);
   // The name, and so the idempotency key, stays with the call that follows the same message.
-  const use = branch.callNames.next(operation.label, operation.key, origin, (name) => {
+  const use = branch.callNames.next(operation, origin, (name) => {
     const entry = history.get(name);
     return Boolean(entry?.follows_dropped_message) && entry?.notes.message !== branch.message;
   });
   const seconds = Math.round((performance.now() - origin.syncRun.time) / 1_000) || undefined;
-  const call = new Call(awaitable, use, { version: attempt.version, seconds, message: branch.message });
+  const timing = timingOf(level, origin.syncRun);
+  const call = new Call(awaitable, use, { version: attempt.version, seconds, timing, message: branch.message });
+  call.isOnce = operation.isOnce ?? false;
   if (operation.isCompensation) {
     call.isCompensating = true;
   } else if (operation.source && branch.isNextItem(operation.source, call.isCompensating)) {
@@ -83,8 +105,24 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   branch.calls.add(call);
   attempt.calls.add(call);
   attempt.callCount++;
-  branch.level.callCount++;
+  level.callCount++;
+  level.unfinishedCount++;
+  if (attempt.host.onInference) reportCall(attempt, call, operation);
   return call;
+}
+
+/** A wait or an unknown outcome ends the attempt, and the next one could not continue the outer function. */
+function checkOutsideOnce(branch: Branch, { label }: Operation): void {
+  const outer = branch.lineage.find(({ level }) => level.call?.isOnce)?.level.call;
+  if (!outer) return;
+  throw new NonRetryableError(`"${label}" cannot be inside "${outer.name}", which has once; call it before or after`);
+}
+
+function noteReaction(attempt: Attempt, branch: Branch, origin: Origin, { source, functionText }: Operation): void {
+  attempt.caught.noteRejections(origin, branch.hasItemSource(source));
+  if (functionText === undefined || !branch.functionTexts.has(functionText))
+    attempt.caught.noteNextCall(branch, origin);
+  if (functionText !== undefined) branch.functionTexts.add(functionText);
 }
 
 async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): Promise<void> {
@@ -93,6 +131,7 @@ async function replayOrRun(attempt: Attempt, call: Call, operation: Operation): 
   if (!level.admitsCalls) return drop(attempt, call);
   if (attempt.backtest) return attempt.backtest.perform(call, operation);
   if (entry && operation.key === undefined) checkInput(call, entry, operation.input);
+  if (entry && !level.isReacting) checkAwaited(call, entry);
   const errors = attempt.caught.before(branch, call.beganAt, origin.syncRun.name);
   attempt.stream.release([level.part]);
   if (entry && !entry.pending) {
@@ -128,6 +167,19 @@ function checkInput({ name }: Call, { discarded, notes }: Entry, input: string |
   );
 }
 
+/** A replay that returns an outcome late lets a timer win a race that it had lost. The next attempt tries again. */
+function checkAwaited({ name, branch, origin, notes }: Call, entry: Entry): void {
+  const awaited = branch.level.order.path.awaitedBy(entry);
+  if (!awaited || awaited.pending || entry.discarded || entry.notes.version !== notes.version) return;
+  if (awaited.sequence > entry.sequence || branch.calls.size > MOST_RACERS) return;
+  const overtaken = [...branch.calls].find((other) => other.entry === awaited);
+  if (!overtaken || areParallel(origin.continuation, overtaken.origin.continuation)) return;
+  throw new Error(
+    `the replay got to "${name}" without the outcome of "${awaited.name}", which an earlier attempt had awaited. ` +
+      "A race may have another winner; use ctx.race.",
+  );
+}
+
 /** Waits until the call may act. Returns false if it never may. */
 async function admit(attempt: Attempt, call: Call): Promise<boolean> {
   const { level } = call.branch;
@@ -139,7 +191,7 @@ async function admit(attempt: Attempt, call: Call): Promise<boolean> {
     level.deferredStored = Promise.all([level.deferredStored, ...level.deferred.splice(0).map((write) => write())]);
   }
   await level.deferredStored;
-  if (attempt.ending || call.state === "finished") return false;
+  if (attempt.ending || call.state === "finished" || call.branch.hasLost) return false;
   call.state = "active";
   call.started = attempt.lease.elapsed;
   return true;
@@ -160,6 +212,12 @@ export function fieldsOf(call: Call): object {
   return { name: call.name, call: encodeNotes(call.notes), started: call.started };
 }
 
+/** Call it before the outcome is stored. */
+export function noteDuration(call: Call): void {
+  const milliseconds = Math.round(performance.now() - call.beganTime);
+  if (milliseconds >= OUTCOME_MARGIN_MILLISECONDS) call.notes.milliseconds = milliseconds;
+}
+
 /** Stores a value or an error. */
 export async function store(attempt: Attempt, name: string, content: Content, fields: object = {}): Promise<void> {
   const { notes, ...outcome } = content;
@@ -178,7 +236,7 @@ export function stored(attempt: Attempt, call: Call, operation: Operation, conte
 export function describeError(attempt: Attempt, error: unknown, inner: string[] = []): Json {
   const names = [...inner];
   while (Buffer.byteLength(stringify(names)) > INNER_ERRORS_BYTES) names.length = Math.floor(names.length / 2);
-  return { ...parse(attempt.lease.redact(stringify(attempt.host.errors.describe(error)))), inner: names };
+  return { ...parse(attempt.lease.redact(stringify(toStored(error, attempt.host.errors)))), inner: names };
 }
 
 export function isCancellation(outcome: Outcome): boolean {
@@ -194,17 +252,20 @@ export function deliveryOf(
 ): Delivery {
   const { branch } = call;
   const { level } = branch;
-  const error = content.error && attempt.host.errors.restore(content.error);
+  const error = content.error && fromStored(content.error, attempt.host.errors);
   let thrown: Thrown | undefined;
   if (content.error && !isCancellation({ error })) {
-    thrown = { call, error, names: [call.name, ...content.error.inner] };
+    const isFinal = call.isOnce && !(error instanceof RetryLater);
+    thrown = { call, error, names: isFinal ? [] : [call.name, ...content.error.inner] };
     attempt.caught.add(thrown);
   }
   return () => {
     // A running checkpoint may still finish after the end of the attempt.
     if (level.call ? attempt.lease.signal.aborted : attempt.ending) return;
     finish(attempt, call);
+    call.isAlone &&= level.unfinishedCount === 0 && level.latest.position === call.position;
     if (!level.isOpen) return;
+    level.beginReaction();
     const outcome = content.error ? { error } : operation.outcomeOf(content, call);
     const isCancelled = isCancellation(outcome);
     level.latest = new Trigger(level.id, level.latest.position + 1, trigger, call.isCompensating || isCancelled);
@@ -215,6 +276,7 @@ export function deliveryOf(
     watchOutcome(call.use, level.latest, (error) => attempt.fail(error));
     branch.message = content.notes.lastMessage ?? branch.message;
     branch.isCompensating ||= isCancelled;
+    if (isCancelled) branch.takeSwallowedCancellation();
     // A loop may go on from a checkpoint that has lost a race against this wait.
     for (const other of operation.mayOverlap && branch.calls.size <= MOST_RACERS ? branch.calls : []) {
       if (other.origin.syncRun === call.origin.syncRun) other.use.freeAt ??= level.latest.position;
@@ -237,6 +299,6 @@ export function finish(attempt: Attempt, call: Call): void {
   call.awaitable.end(call.branch.level.latest.position + 1);
   attempt.readiness.close(call);
   if (call.abandon) for (const { messageWaits } of call.enclosingAwaitables) messageWaits.delete(call);
-  attempt.calls.delete(call);
+  if (attempt.calls.delete(call)) call.branch.level.unfinishedCount--;
   attempt.watchForIdleness();
 }

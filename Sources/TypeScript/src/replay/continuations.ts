@@ -12,6 +12,20 @@ export interface Continuation {
   depth: number;
   /** The position of the last awaited outcome. */
   position: number;
+  /** The promise that it has awaited, until `takeAwaited` returns it. Set only while its level has an error. */
+  awaited?: Promise<unknown>;
+  isTaken?: boolean;
+}
+
+/** The promises that have led to this code, as far as no earlier call has taken them. */
+export function takeAwaited(last: Continuation | undefined): Promise<unknown>[] {
+  const promises: Promise<unknown>[] = [];
+  for (let each = last; each && !each.isTaken; each = each.parent) {
+    if (each.awaited) promises.push(each.awaited);
+    each.awaited = undefined;
+    each.isTaken = true;
+  }
+  return promises;
 }
 
 export function continued(parent: Continuation | undefined, position: number): Continuation {

@@ -15,6 +15,13 @@ export interface Notes {
   after?: string[];
   /** The whole seconds between that outcome and the call. */
   seconds?: number;
+  /**
+   * Only if timing may have decided that the call began before another outcome: the digest of the name of the level's last
+   * outcome, the milliseconds since the awaited one, and the model requests that had no response.
+   */
+  timing?: { latest: string; milliseconds: number; requests?: string[] };
+  /** How long the call has taken, unless that is negligible. */
+  milliseconds?: number;
   /** The digests of its branch's last message: when the call began, and when its function ended. */
   message?: string;
   lastMessage?: string;

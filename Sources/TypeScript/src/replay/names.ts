@@ -12,6 +12,13 @@ export type Key = string | number | bigint;
 const NAME_BYTES = 250;
 const LABEL_BYTES = 64;
 const DIGEST_LENGTH = 16;
+const STACK_FRAMES = 32;
+
+interface Naming {
+  label: string;
+  key?: Key;
+  isInterchangeable?: boolean;
+}
 
 /** The latest use of a name. */
 export interface Use {
@@ -24,6 +31,8 @@ export interface Use {
   /** The serial numbers of its outcome, and of the one before it under this name. */
   returnedAt?: number;
   previousAt: number | undefined;
+  /** Whether a framework's loop has begun its next round since the outcome. */
+  isOfEarlierRound?: boolean;
   conflict(): NonRetryableError;
 }
 
@@ -58,7 +67,7 @@ export class Names {
     this.#remedy = remedy;
   }
 
-  next(label: string, key: Key | undefined, origin: Origin, isSkipped?: (name: string) => boolean): Use {
+  next({ label, key, isInterchangeable }: Naming, origin: Origin, isSkipped?: (name: string) => boolean): Use {
     const base = this.#prefix + keyed(label, key);
     const last = this.#uses.get(base);
     if (last && key !== undefined) {
@@ -68,9 +77,11 @@ export class Names {
       new NonRetryableError(
         `"${base}" is used by two parallel chains, so a replay could exchange their values. ${this.#remedy}`,
       );
-    if (last && !follows(origin, last, this.#path.ahead.size > 0)) throw conflict();
+    const isOrdered = isInterchangeable || last?.isOfEarlierRound;
+    if (last && !isOrdered && !follows(origin, last, this.#path.ahead.size > 0)) throw conflict();
     const { syncRun, continuation } = origin;
-    const use = { name: base, count: last?.count ?? 0, syncRun, continuation, previousAt: last?.returnedAt, conflict };
+    const previousAt = isOrdered ? undefined : last?.returnedAt;
+    const use = { name: base, count: last?.count ?? 0, syncRun, continuation, previousAt, conflict };
     do {
       use.count++;
       if (use.count > 1) use.name = `${base}#${use.count}`;
@@ -80,6 +91,11 @@ export class Names {
     }
     this.#uses.set(base, use);
     return use;
+  }
+
+  /** The AI SDK passes through streams between two calls of `onStepFinish`, and those carry no trigger. */
+  beginRound(): void {
+    for (const use of this.#uses.values()) use.isOfEarlierRound = use.returnedAt !== undefined;
   }
 }
 
@@ -92,7 +108,7 @@ export function watchOutcome(use: Use, outcome: Trigger, fail: (error: Error) =>
   use.returnedAt = outcome.serial;
   if (previousAt === undefined) return;
   outcome.onHandover = (creator, createdAt): void => {
-    if (createdAt < previousAt && areParallel(use.continuation, creator)) fail(use.conflict());
+    if (createdAt < previousAt && areParallel(use.continuation, creator) && !isInWebStream()) fail(use.conflict());
   };
 }
 
@@ -103,5 +119,15 @@ function follows({ awaited, syncRun, continuation }: Origin, last: Use, isReplay
   if (isReplaying) return true;
   if (syncRun === last.syncRun || awaited === last.syncRun) return true;
   if (awaited?.level !== syncRun.level) return awaited !== undefined;
-  return awaited.position >= last.freeAt && !ranBeside(continuation, last.continuation, last.freeAt);
+  if (awaited.position < last.freeAt) return false;
+  return !ranBeside(continuation, last.continuation, last.freeAt) || isInWebStream();
+}
+
+/** The promises of a stream's back-pressure look like those of a mutex between parallel chains. */
+function isInWebStream(): boolean {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = STACK_FRAMES;
+  const { stack } = new Error();
+  Error.stackTraceLimit = stackTraceLimit;
+  return String(stack).includes("node:internal/webstreams/");
 }

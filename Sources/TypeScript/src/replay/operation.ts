@@ -4,7 +4,7 @@ import type { Entry } from "./history.ts";
 import type { Key } from "./names.ts";
 import type { Call, Outcome } from "./tree.ts";
 
-export type Content = Pick<Entry, "value" | "error" | "notes">;
+export type Content = Pick<Entry, "value" | "error" | "notes" | "once">;
 
 /** A kind of call. */
 export interface Operation {
@@ -12,6 +12,13 @@ export interface Operation {
   key?: Key;
   /** The name and source text of a keyed checkpoint. */
   source?: string;
+  /** The source text of a checkpoint's function. */
+  functionText?: string;
+  /** Whether its function must not run twice. */
+  isOnce?: boolean;
+  isWait?: boolean;
+  /** Whether equal calls are interchangeable, so that parallel chains may share the name. */
+  isInterchangeable?: boolean;
   /** The digest of a checkpoint's option `input`. */
   input?: string;
   /** What a backtest shows of a call without a record. */

@@ -7,6 +7,7 @@ import { Diverged } from "../errors.ts";
 import type { Entry } from "./history.ts";
 import { stemOf } from "./names.ts";
 import type { StoredPath } from "./stored-path.ts";
+import { TimedCalls } from "./timing.ts";
 
 /** How long a replay waits for a missing call. Unchanged code is more likely slow than on another path. */
 const OTHER_VERSION_SECONDS = 5;
@@ -29,9 +30,10 @@ export interface Surroundings {
 
 export class Order {
   readonly path: StoredPath;
+  readonly timedCalls: TimedCalls;
   readonly #surroundings: Surroundings;
   readonly #replayed: Promise<void>;
-  readonly #reached = new Map<Entry, () => Promise<Delivery>>();
+  readonly #reached = new Map<Entry, { load: () => Promise<Delivery>; time: number }>();
   /** What waits for the end of the replay: calls, and whether each is new. */
   readonly #held = new Map<string, boolean>();
   readonly #removedStems = new Set<string>();
@@ -41,13 +43,14 @@ export class Order {
 
   constructor(path: StoredPath, surroundings: Surroundings) {
     this.path = path;
+    this.timedCalls = new TimedCalls(path);
     this.#surroundings = surroundings;
     this.#replayed = this.#replay().catch(surroundings.fail);
   }
 
   /** `load` gives the entry's outcome, unless it is pending. */
   reach(entry: Entry, load?: () => Promise<Delivery>): void {
-    if (load && this.path.ahead.has(entry)) this.#reached.set(entry, load);
+    if (load && this.path.ahead.has(entry)) this.#reached.set(entry, { load, time: performance.now() });
     else if (load) void this.#deliver(load());
     this.path.reach(entry);
     this.#wake?.();
@@ -91,9 +94,22 @@ export class Order {
       if (!this.#surroundings.isOpen()) return;
       // A new call in its place may be the same work under another name.
       if (this.path.passedOver.has(entry) && this.#newCall) throw this.#divergence(entry);
-      const load = this.#reached.get(entry);
+      const reached = this.#reached.get(entry);
       this.#reached.delete(entry);
-      if (load) await this.#deliver(load());
+      if (reached) {
+        await this.#holdBack(entry, reached.time);
+        await this.#deliver(reached.load());
+      }
+      this.timedCalls.notePassed(entry);
+    }
+  }
+
+  async #holdBack(entry: Entry, reachedTime: number): Promise<void> {
+    const { isOpen, isBusy } = this.#surroundings;
+    while (isOpen()) {
+      const milliseconds = this.timedCalls.delayOf(entry, reachedTime, isBusy());
+      if (milliseconds <= 0) return;
+      await this.#tick(Math.min(milliseconds, TICK_SECONDS * 1_000));
     }
   }
 
@@ -130,9 +146,9 @@ export class Order {
   }
 
   /** Returns false early if the agent reaches a stored call. */
-  #tick(): Promise<boolean> {
+  #tick(milliseconds = TICK_SECONDS * 1_000): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, TICK_SECONDS * 1_000, true);
+      const timer = setTimeout(resolve, milliseconds, true);
       this.#wake = (): void => {
         clearTimeout(timer);
         resolve(false);

@@ -1,8 +1,8 @@
 /** Checkpoints with a function. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cancelled, Interrupted, NonRetryableError, RetryLater } from "../errors.ts";
-import { type Json, RawJson } from "../values/json.ts";
+import { Cancelled, Interrupted, NonRetryableError, OutcomeUnknown, RetryLater } from "../errors.ts";
+import { type Json, parse, RawJson, stringify } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
 import { clean, digest, digestOfValue, uuidOf } from "../values/text.ts";
 import { fromTyped, toTyped } from "../values/typed.ts";
@@ -17,6 +17,8 @@ import type { Branch, Call, Level, Outcome } from "./tree.ts";
 import { withTrigger } from "./triggers.ts";
 
 const TOOL_BYTES = 256;
+/** The arguments are stored inside an error, which has at most 16 KiB. */
+const ARGUMENTS_BYTES = 8_000;
 const POLL_MILLISECONDS = 10;
 const NEVER_RETRIED = [NonRetryableError, RetryLater, Cancelled, Interrupted];
 
@@ -39,10 +41,19 @@ export interface StepOptions extends BranchOptions {
   tool?: string;
   /** The function has no effect, so a backtest may call it. */
   readOnly?: boolean;
+  /** The function never starts twice. A replay that finds it started and unfinished throws `OutcomeUnknown`. */
+  once?: boolean;
   /** It runs after a cancellation, whichever code calls it. */
   compensation?: boolean;
   /** The data that the function uses. Without a key, a replay or a backtest gives the call no value of other input. */
   input?: unknown;
+}
+
+/** The key of the options that only the package gives to a checkpoint. */
+export const TOOL_CALL = Symbol("tool call");
+
+export interface ToolStepOptions extends StepOptions {
+  [TOOL_CALL]?: { id: string | undefined };
 }
 
 /** The key of the checkpoint whose function has this branch, or else that of the step. */
@@ -60,9 +71,12 @@ export class Step implements Operation {
   readonly code: string | undefined;
   readonly #attempt: Attempt;
   readonly #body: Body;
-  readonly options: StepOptions;
+  readonly options: ToolStepOptions;
+  readonly functionText: string;
 
-  constructor(attempt: Attempt, label: string, body: Body, options: StepOptions, source: string) {
+  constructor(attempt: Attempt, label: string, body: Body, options: ToolStepOptions, source: string) {
+    if (options.once !== undefined) checkOnce(attempt, label, options);
+    this.functionText = source;
     this.label = label;
     this.key = options.key;
     this.source = options.key === undefined ? undefined : label + source;
@@ -87,7 +101,18 @@ export class Step implements Operation {
     return this.options.background;
   }
 
-  outcomeOf({ value, notes }: Content): Outcome {
+  get isOnce(): boolean | undefined {
+    return this.options.once;
+  }
+
+  /** The name of a tool's checkpoint has the digest of the call's ID and input. */
+  get isInterchangeable(): boolean {
+    return TOOL_CALL in this.options;
+  }
+
+  outcomeOf({ value, notes, once }: Content): Outcome {
+    // A user has written this JSON.
+    if (once === "settled") return { value: structuredClone(value) };
     return { value: notes.isVoid ? undefined : fromTyped(value) };
   }
 
@@ -97,17 +122,53 @@ export class Step implements Operation {
     const { order } = call.branch.level;
     Object.assign(call.notes, { input: this.input, code: this.code });
     if (lease.job.recorded) call.notes.isReadOnly = this.options.readOnly;
+    const content = call.isOnce && call.entry?.once ? this.#unknownOutcome(call) : await this.#start(call);
+    if (!content) return;
+    // The end of the race may have caused the error, and a replay must not let it win.
+    if (content.error && call.branch.hasLost && !call.isOnce) return calls.drop(attempt, call);
+    await order.commit(() => this.#store(call, content));
+  }
+
+  async #start(call: Call): Promise<Content | undefined> {
+    const attempt = this.#attempt;
+    const { lease } = attempt;
     // A function that may have had its effect runs again, so that the agent learns what it must undo.
-    const isInDoubt = call.entry && !call.entry.notes.hadNoEffect;
+    const isInDoubt = call.entry && !call.entry.notes.hadNoEffect && !call.isOnce;
     const isCancelled = (): boolean => lease.isCancelling && !call.isCompensating && !isInDoubt;
-    if (!call.entry && !isCancelled() && (attempt.version || lease.job.cancel_grace_seconds || lease.job.recorded)) {
-      await lease.write("checkpoint", { ...calls.fieldsOf(call), pending: true }, `the checkpoint "${call.name}"`);
+    const mustBeKnown = attempt.version || lease.job.cancel_grace_seconds || lease.job.recorded || call.notes.timing;
+    if (!isCancelled() && (call.isOnce || (!call.entry && mustBeKnown))) await this.#reserve(call);
+    // A failed or released attempt waits for this function. If it did not start, its outcome would be unknown.
+    if (attempt.ending && (!call.isOnce || attempt.ending.kind === "result")) return undefined;
+    if (call.branch.hasLost) return void calls.drop(attempt, call);
+    if (isCancelled()) return { error: calls.describeError(attempt, new Cancelled()), notes: call.notes };
+    return this.callWithRetries(call);
+  }
+
+  async #reserve(call: Call): Promise<void> {
+    const attempt = this.#attempt;
+    const { name, notes, isOnce } = call;
+    const reservation = { pending: true, once: isOnce ? ("started" as const) : undefined };
+    const fields = { ...calls.fieldsOf(call), ...reservation };
+    const { stored } = await attempt.lease.write("checkpoint", fields, `the checkpoint "${name}"`);
+    if (!isOnce) return;
+    if (!stored) throw new Error(`the checkpoint "${name}" has already started; the step must replay it`);
+    if (call.branch.level.isRetried) attempt.history.add({ name, notes, ...reservation });
+  }
+
+  /** No user can settle a cancelled task, so its compensation must run instead. */
+  #unknownOutcome(call: Call): Content {
+    const attempt = this.#attempt;
+    const unknown = new OutcomeUnknown(call.name);
+    if (attempt.lease.isCancelling && !call.isCompensating) {
+      attempt.host.warn(`${attempt.lease.job.task_id} is cancelled, and ${unknown.message}`);
+      return { error: calls.describeError(attempt, new Cancelled()), notes: call.notes };
     }
-    if (attempt.ending) return;
-    const content = isCancelled()
-      ? { error: calls.describeError(attempt, new Cancelled()), notes: call.notes }
-      : await this.callWithRetries(call);
-    if (content) await order.commit(() => this.#store(call, content));
+    const shown = parse(attempt.lease.redact(stringify(shownArguments(this.options.input))));
+    return {
+      error: { ...calls.describeError(attempt, unknown), arguments: shown },
+      notes: call.notes,
+      once: "unknown",
+    };
   }
 
   /** Returns nothing if the attempt ends before the outcome is known. */
@@ -137,6 +198,7 @@ export class Step implements Operation {
   async #callOnce(call: Call, level: Level): Promise<Outcome | undefined> {
     const attempt = this.#attempt;
     call.inner = level;
+    level.beginReaction();
     const outcome = await awaitUnawaited(attempt, level, await runBody(attempt, level.root, this.#body));
     if (!outcome) return undefined;
     if (attempt.backtest && "value" in outcome) await attempt.backtest.drain(level);
@@ -153,6 +215,7 @@ export class Step implements Operation {
 
   async #contentOf(call: Call, level: Level, outcome: Outcome): Promise<Content> {
     const attempt = this.#attempt;
+    calls.noteDuration(call);
     const notes = { ...call.notes };
     const content: Content = { notes };
     const innerErrors = attempt.caught.take(level.root, "error" in outcome ? outcome.error : undefined);
@@ -183,8 +246,13 @@ export class Step implements Operation {
   async #store(call: Call, content: Content): Promise<Delivery> {
     const attempt = this.#attempt;
     const { level } = call.branch;
-    const fields = { started: call.started, tool: this.options.tool && clean(this.options.tool, TOOL_BYTES) };
-    if (!content.error || !level.isRetried) {
+    const callId = attempt.lease.job.features?.includes("tool_call_ids") ? this.options[TOOL_CALL]?.id : undefined;
+    const fields = {
+      started: call.started,
+      tool: this.options.tool && clean(this.options.tool, TOOL_BYTES),
+      tool_call_id: callId ? clean(callId, TOOL_BYTES) : undefined,
+    };
+    if (!content.error || !level.isRetried || call.isOnce) {
       await calls.store(attempt, call.name, content, fields);
       return calls.stored(attempt, call, this, content);
     }
@@ -199,4 +267,30 @@ export class Step implements Operation {
 
 function isTransient(error: unknown): boolean {
   return !causesOf(error).some((cause) => NEVER_RETRIED.some((kind) => cause instanceof kind));
+}
+
+function checkOnce(attempt: Attempt, label: string, { once, readOnly }: StepOptions): void {
+  if (typeof once !== "boolean") throw new NonRetryableError(`the option once of "${label}" must be true or false`);
+  if (once && readOnly) throw new NonRetryableError(`"${label}" cannot be both readOnly and once`);
+  if (!once || attempt.lease.job.features?.includes("once")) return;
+  throw new NonRetryableError(
+    `"${label}" has once, which needs state machine version 14; finish the cluster's upgrade, and resume the task`,
+  );
+}
+
+/** Cuts each long member by itself, so that a mail's text does not hide its recipient. */
+function shownArguments(input: unknown): unknown {
+  if (input?.constructor !== Object) return shortened(input, ARGUMENTS_BYTES);
+  const members = Object.entries(input);
+  const share = ARGUMENTS_BYTES / members.length / 2;
+  return shortened(
+    Object.fromEntries(members.map(([name, value]) => [name, shortened(value, share)])),
+    ARGUMENTS_BYTES,
+  );
+}
+
+/** Escaping the text once more can double its size. */
+function shortened(value: unknown, bytes: number): unknown {
+  const text = stringify(value);
+  return Buffer.byteLength(text) <= bytes ? value : `${clean(text, Math.floor(bytes / 2))} (truncated)`;
 }

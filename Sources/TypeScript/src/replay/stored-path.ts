@@ -28,7 +28,7 @@ export class StoredPath {
     this.passedOver.delete(entry);
     if (!this.ahead.delete(entry)) return;
     this.lastReached = Math.max(this.lastReached, entry.sequence);
-    for (let trigger = this.#awaitedBy(entry); trigger && this.ahead.has(trigger); trigger = this.#awaitedBy(trigger)) {
+    for (let trigger = this.awaitedBy(entry); trigger && this.ahead.has(trigger); trigger = this.awaitedBy(trigger)) {
       this.passOver(trigger);
     }
   }
@@ -38,8 +38,12 @@ export class StoredPath {
     this.passedOver.add(entry);
   }
 
-  #awaitedBy(entry: Entry): Entry | undefined {
-    return this.#byDigest.get(entry.notes.after?.[0] ?? "");
+  awaitedBy(entry: Entry): Entry | undefined {
+    return this.named(entry.notes.after?.[0]);
+  }
+
+  named(nameDigest: string | undefined): Entry | undefined {
+    return this.#byDigest.get(nameDigest ?? "");
   }
 
   #triggersOf(entry: Entry): Entry[] {

@@ -33,6 +33,11 @@ export class Level {
   latest: Trigger;
   isOpen = true;
   callCount = 0;
+  unfinishedCount = 0;
+  /** Identifies its model requests that have no response yet. */
+  readonly requests = new Set<string>();
+  /** True while its code runs in the same turn of the event loop as its start or its last outcome. */
+  isReacting = false;
 
   constructor(call: Call | undefined, path: StoredPath, surroundings: Surroundings) {
     const outer = call?.branch.level;
@@ -42,6 +47,16 @@ export class Level {
     this.root = new Branch(this, call?.branch, call ? `${call.name}/` : "", call?.awaitable);
     this.part = new Part(outer?.call && outer.part);
     this.isRetried = Boolean(call?.hasRetryPolicy || outer?.isRetried);
+  }
+
+  /** Call it when the level's code gets control. The callback of `nextTick` runs after all microtasks. */
+  beginReaction(): void {
+    this.isReacting = true;
+    queueMicrotask(() =>
+      process.nextTick(() => {
+        this.isReacting = false;
+      }),
+    );
   }
 
   /** A function may outlive the checkpoint around it, as the loser of a race. It then starts nothing new. */
@@ -82,6 +97,20 @@ export class Branch {
   readonly #itemSources = new Set<string>();
   /** True once the branch has got `Cancelled`. */
   isCompensating: boolean;
+  /** A cancellation that a framework has got as the error of a tool, and may not pass on. The next call throws it. */
+  swallowedCancellation?: unknown;
+  /** The names of the tools that a framework has announced and not called, by the IDs of their calls. */
+  readonly uncalledTools = new Map<string, string>();
+  /** The ID of the last call of a durable tool, until a model request reports it. */
+  lastToolCall?: string;
+  /** Its model requests whose responses have not ended. */
+  openRequests = 0;
+  /** The source text of the functions of its checkpoints. */
+  readonly functionTexts = new Set<string>();
+  /** Only a contestant of `ctx.race` has it. It aborts when the race is over. */
+  contest?: AbortController;
+  /** True in a contestant once another has ended. */
+  isOvertaken = false;
 
   constructor(level: Level, parent: Branch | undefined, prefix: string, awaitable: Awaitable | undefined) {
     const call = parent?.level === level ? undefined : level.call;
@@ -110,6 +139,23 @@ export class Branch {
   isNextItem(source: string, isCompensating: boolean): boolean {
     if (!isCompensating) this.#itemSources.add(source);
     return isCompensating && this.#itemSources.has(source);
+  }
+
+  hasItemSource(source: string | undefined): boolean {
+    return source !== undefined && this.#itemSources.has(source);
+  }
+
+  /** Whether it belongs to a contestant that can no longer win. */
+  get hasLost(): boolean {
+    return this.lineage.some(({ isOvertaken }) => isOvertaken);
+  }
+
+  /** Returns the swallowed cancellation of this branch or one around it, and forgets it. */
+  takeSwallowedCancellation(): unknown {
+    const owner = this.lineage.find(({ swallowedCancellation }) => swallowedCancellation);
+    const cancellation = owner?.swallowedCancellation;
+    if (owner) owner.swallowedCancellation = undefined;
+    return cancellation;
   }
 
   /** Whether its code only awaits calls. */
@@ -191,6 +237,10 @@ export class Call {
   readonly origin: Origin;
   readonly notes: Notes;
   readonly beganAt = tick();
+  readonly beganTime = performance.now();
+  /** Whether no other call of its level has run beside it. */
+  isAlone: boolean;
+  isOnce = false;
   /** How many outcomes its level had returned when it began. */
   readonly position: number;
   isCompensating: boolean;
@@ -223,7 +273,9 @@ export class Call {
     this.origin = origin;
     this.notes = notes;
     this.position = branch.level.latest.position;
-    this.isCompensating = branch.isCompensating && origin.syncRun.followsCancellation;
+    this.isAlone = branch.level.unfinishedCount === 0;
+    const isSwallowed = branch.lineage.some(({ swallowedCancellation }) => swallowedCancellation);
+    this.isCompensating = branch.isCompensating && origin.syncRun.followsCancellation && !isSwallowed;
     this.promise = new Promise((resolve, reject) => {
       this.settle = (outcome): void => ("error" in outcome ? reject(outcome.error) : resolve(outcome.value));
     });

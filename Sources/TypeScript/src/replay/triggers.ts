@@ -3,7 +3,7 @@
  * checkpoint a call gets. It shows whether two calls are in sequence or in parallel, which their timing cannot.
  */
 
-import { promiseHooks } from "node:v8";
+import v8 from "node:v8";
 import { areParallel, type Continuation, continued } from "./continuations.ts";
 import { PromisePath } from "./promise-paths.ts";
 
@@ -78,6 +78,7 @@ interface Trace {
   /** How often it was awaited, or its `then` was called. */
   consumers: number;
   parent?: Trace;
+  parentPromise?: Promise<unknown>;
   /** The underived promise that was created last before it. For a member of `Promise.all`, that is the result. */
   group?: Trace;
   /** How many promises have it as their `group`. */
@@ -97,9 +98,31 @@ let lastUnderived: Trace | undefined;
 let users = 0;
 let stopHooks: () => void;
 
+/** The levels in which a call has thrown. Their continuations keep the promises that they have awaited. */
+export const levelsWithErrors = new Set<number>();
+
+function hasPromiseHooks(): boolean {
+  let isCalled = false;
+  try {
+    const stop = v8.promiseHooks.onInit(() => {
+      isCalled = true;
+    });
+    void Promise.resolve();
+    stop();
+  } catch {
+    // Another runtime may lack the function, or throw in it.
+  }
+  return isCalled;
+}
+
 /** Returns a function that ends the tracking for this caller. */
 export function trackTriggers(): () => void {
-  if (users++ === 0) stopHooks = promiseHooks.createHook({ init, settled, before, after }) as () => void;
+  if (users === 0 && !hasPromiseHooks()) {
+    throw new Error(
+      "a worker needs Node 20 or later: this runtime lacks v8.promiseHooks. amas/client works without them.",
+    );
+  }
+  if (users++ === 0) stopHooks = v8.promiseHooks.createHook({ init, settled, before, after }) as () => void;
   return () => {
     if (--users === 0) stopHooks();
   };
@@ -180,6 +203,7 @@ function init(promise: Traced, parent: Traced | undefined): void {
     consumers: 0,
     members: 0,
     parent: source,
+    parentPromise: parent,
     group: lastUnderived,
   };
   // Behind a function, it stays out of what `console.log` prints of the promise.
@@ -209,6 +233,7 @@ function settled(promise: Traced): void {
     trace.settled.promisePath = new PromisePath(promisePath, promise, isGroup && trace.members > 1);
   }
   trace.parent = undefined;
+  trace.parentPromise = undefined;
   trace.group = undefined;
 }
 
@@ -217,6 +242,7 @@ function before(promise: Traced): void {
   awaited = running && join(running.created, running.parent?.settled);
   current = awaited;
   continuation = awaited && continued(running?.continuation, awaited.position);
+  if (continuation && awaited && levelsWithErrors.has(awaited.level)) continuation.awaited = running?.parentPromise;
   if (awaited && running?.group) running.group.joined = join(awaited, running.group.joined);
 }
 

@@ -44,6 +44,7 @@ const polls = new WeakMap<Attempt, { delays: Slots; others: Slots }>();
 
 export class Wait implements Operation {
   readonly mayOverlap = true;
+  readonly isWait = true;
   readonly label: string;
   readonly key: Key | undefined;
   readonly #attempt: Attempt;
@@ -145,6 +146,7 @@ export class Wait implements Operation {
   }
 
   #mayHaveLost(call: Call): boolean {
+    if (call.branch.hasLost) return true;
     if (!this.#conditions.topics || !call.enclosingAwaitables.some(({ mayHaveLost }) => mayHaveLost)) return false;
     this.#raceEnd ??= this.#attempt.lease.elapsed + RACE_SECONDS;
     return this.#attempt.lease.elapsed < this.#raceEnd;
@@ -164,6 +166,7 @@ export class Wait implements Operation {
   async #take(call: Call): Promise<Delivery> {
     if (!this.#isWanted(call) || this.#mayHaveLost(call)) return undefined;
     this.#isTaking = true;
+    calls.noteDuration(call);
     const isJoin = this.#conditions.children && !this.#conditions.any;
     const { ready, value } = await (isJoin ? this.#write(call, "join") : this.#write(call, "wait", { take: true }));
     if (!ready) {

@@ -79,7 +79,8 @@ export class MemoryCluster {
 
   #fail(task: MemoryTask, { message, retry = true, retry_after_seconds, diverged, forget = [] }: Json): void {
     for (const name of diverged ? [] : forget) {
-      if (task.checkpoints.get(name)?.error) task.discard(task.checkpoints.get(name));
+      const entry = task.checkpoints.get(name);
+      if (entry?.error && entry.once !== "unknown") task.discard(entry);
     }
     task.failures++;
     task.hasFailed = true;

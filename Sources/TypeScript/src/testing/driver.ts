@@ -12,6 +12,10 @@ import { MemoryTransport } from "./transport.ts";
 export interface EnvironmentOptions {
   /** Ends an agent's lease after every checkpoint and before its result; with "end", only before its result. */
   interrupt?: boolean | "end";
+  /** An action throws `ReplayError` if a replay of the agent would rely on an inferred rule. */
+  explicit?: boolean;
+  /** The checkpoints whose first outcome is lost, as if the worker had died inside them. */
+  loseOutcomes?: readonly string[];
   approveAll?: boolean;
   /** A task waits for the delay of a `RetryLater`, as on a cluster. */
   delayRetries?: boolean;
@@ -43,7 +47,10 @@ export class Driver {
     const transport = new MemoryTransport(this.cluster, approveAll, modelsUrl);
     if (interrupt) transport.beforeCompleting = (task, request) => this.#checkReplay(task, request);
     if (interrupt === true) transport.afterStoring = (task, name) => this.#interruptAfter(task, name);
-    this.#runner = new Runner(transport, settings);
+    if (options.loseOutcomes) transport.beforeStoring = this.#losing(options.loseOutcomes);
+    const onInference = ({ lease }: Attempt, finding: string, remedy: string): void =>
+      queueMicrotask(() => this.close(new ReplayError(`${lease.job.agent} is not explicit: ${finding}. ${remedy}`)));
+    this.#runner = new Runner(transport, options.explicit ? { ...settings, onInference } : settings);
     this.#timeout = timeout;
   }
 
@@ -94,6 +101,15 @@ export class Driver {
     if (!task || attempt.host.idleSeconds === 0 || attempt.ending || isWorking(attempt)) return false;
     const names = parkedNames(attempt);
     return names.length > 0 && !names.some((name) => task.isReady(name, this.cluster.now));
+  }
+
+  #losing(names: readonly string[]): (task: MemoryTask, name: string) => void {
+    const lost = new Set<string>();
+    return (task, name) => {
+      if (!names.includes(name) || lost.has(`${task.id} ${name}`)) return;
+      lost.add(`${task.id} ${name}`);
+      this.cluster.move(task, "queued");
+    };
   }
 
   #attemptOf(task: MemoryTask): Attempt | undefined {

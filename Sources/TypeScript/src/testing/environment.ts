@@ -24,6 +24,8 @@ export class Environment {
   constructor(workers: Worker | readonly Worker[] = [], options: EnvironmentOptions = {}) {
     checkOptions("Environment", options, [
       "interrupt",
+      "explicit",
+      "loseOutcomes",
       "approveAll",
       "timeout",
       "version",

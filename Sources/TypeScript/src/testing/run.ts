@@ -114,10 +114,8 @@ export class Run {
   async resume(options: { fromCheckpoint?: string; dropMessages?: readonly number[] } = {}): Promise<void> {
     const { fromCheckpoint, dropMessages } = options;
     const task = this.#task;
-    if (task.status !== "failed" && task.status !== "replayed") throw this.#wrongState("be resumed");
-    if (task.conversation && task.conversation.turns.at(-1) !== task) {
-      throw new Error(`${task.agent} cannot be resumed: its conversation has a later turn`);
-    }
+    this.#checkResumable();
+    if (task.unknownCheckpoint) throw this.#wrongState("be resumed without settle()");
     const first = fromCheckpoint === undefined ? undefined : task.checkpoints.get(fromCheckpoint);
     if (fromCheckpoint !== undefined && !first) {
       const names = [...task.checkpoints.keys()].join(", ");
@@ -126,6 +124,14 @@ export class Run {
     if (dropMessages) task.dropMessages(dropMessages);
     if (first) task.discardFrom(first);
     this.#driver.cluster.resume(task);
+    await this.#driver.settle();
+  }
+
+  /** Resumes a task whose checkpoint has an unknown outcome: with `value`, or by calling its function again. */
+  async settle(checkpoint: string, { happened, value }: { happened: boolean; value?: unknown }): Promise<void> {
+    this.#checkResumable();
+    this.#task.settle(checkpoint, happened, copy(value));
+    this.#driver.cluster.resume(this.#task);
     await this.#driver.settle();
   }
 
@@ -138,6 +144,14 @@ export class Run {
       throw new TaskFailed(taskOf(task.document()), { cause: task.completion.error?.traceback });
     const waits = this.#driver.cluster.tasks.filter((each) => !each.finishedSequence).map(describeWait);
     throw new Error(`${task.agent} cannot finish: ${[...new Set(waits)].join("; ")}`);
+  }
+
+  #checkResumable(): void {
+    const task = this.#task;
+    if (task.status !== "failed" && task.status !== "replayed") throw this.#wrongState("be resumed");
+    if (task.conversation && task.conversation.turns.at(-1) !== task) {
+      throw new Error(`${task.agent} cannot be resumed: its conversation has a later turn`);
+    }
   }
 
   #undecided(): Wait[] {

@@ -89,6 +89,11 @@ export class MemoryTask {
     return Boolean(this.exported) && !this.replay;
   }
 
+  /** The checkpoint whose unknown outcome has failed it. */
+  get unknownCheckpoint(): string | undefined {
+    return this.status === "failed" ? this.completion.error?.outcome_unknown : undefined;
+  }
+
   get root(): MemoryTask {
     return this.parent?.root ?? this;
   }
@@ -109,6 +114,16 @@ export class MemoryTask {
   discard({ name, call, sequence }: Json, flags: object = {}): void {
     if (call) this.checkpoints.set(name, { name, call, sequence, pending: true, ...flags });
     else this.checkpoints.delete(name);
+  }
+
+  /** Applies a user's decision on an unknown outcome. */
+  settle(name: string, happened: boolean, value: Json): void {
+    const entry = this.checkpoints.get(name);
+    if (entry?.once !== "unknown" && entry?.once !== "settled") {
+      throw new RangeError(`${this.agent} has no checkpoint "${name}" whose outcome is unknown`);
+    }
+    if (happened) this.store(entry, { value, once: "settled" });
+    else this.discard(entry, { discarded: true });
   }
 
   /** The completion may repeat the lines that are being sent. */
@@ -172,7 +187,7 @@ export class MemoryTask {
     this.mailbox = kept.map((message) => ({ message, sentAt: 0 }));
     const start = receipts[first]?.sequence ?? Infinity;
     for (const entry of this.checkpoints.values()) {
-      if (entry.sequence >= start) this.discard(entry, { discarded: true, follows_dropped_message: true });
+      if (entry.sequence >= start) this.#discardAtResume(entry, true);
     }
     this.modelResponses = this.modelResponses.filter(({ sequence = 0 }) => sequence < start);
   }
@@ -183,12 +198,17 @@ export class MemoryTask {
     const receipts = this.#receipts().filter(isDiscarded);
     this.mailbox.unshift(...receipts.map(({ value }) => ({ message: value, sentAt: 0 })));
     const entries = [...this.checkpoints.values()].filter(isDiscarded);
-    for (const entry of entries) {
-      this.discard(entry, { discarded: true, follows_dropped_message: entry.follows_dropped_message });
-    }
+    for (const entry of entries) this.#discardAtResume(entry, entry.follows_dropped_message);
+    delete this.checkpoints.get(name)?.once;
     this.modelResponses = this.modelResponses.filter(
       (each) => (each.sequence ?? 0) < start && !isInside(each, entries),
     );
+  }
+
+  /** Only a resume from a checkpoint with `once` itself calls its function again. */
+  #discardAtResume(entry: Json, followsDroppedMessage: boolean | undefined): void {
+    const once = entry.once && "started";
+    this.discard(entry, { discarded: true, follows_dropped_message: followsDroppedMessage, once });
   }
 
   #receipts(): Json[] {
@@ -227,7 +247,7 @@ export class MemoryTask {
       has_checkpoints: this.checkpoints.size > 0,
       deferred: false,
       dry_replay: this.isDry,
-      features: ["divergence", "flush"],
+      features: ["divergence", "flush", "once"],
     };
   }
 
@@ -241,13 +261,14 @@ export class MemoryTask {
       status: this.status,
       result: this.status === "completed" ? { data: this.completion.result } : null,
       summary: this.completion.summary ?? null,
-      error_details: this.error === null ? null : { reason, message: this.error },
+      error_details: this.error === null ? null : { reason, message: this.error, subject: this.unknownCheckpoint },
       cost_usd: 0,
     };
   }
 }
 
-function failureReason({ diverged, retry = true }: Json): string {
+function failureReason({ diverged, outcome_unknown, retry = true }: Json): string {
+  if (outcome_unknown) return "outcome_unknown";
   if (diverged) return "diverged";
   return retry ? "max_attempts" : "agents_failed";
 }

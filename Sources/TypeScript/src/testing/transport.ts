@@ -17,6 +17,7 @@ const NO_MODELS_URL = "http://127.0.0.1:9";
 export class MemoryTransport implements Transport {
   readonly url: string;
   /** These may end the task's lease. */
+  beforeStoring?: (task: MemoryTask, name: string) => void;
   afterStoring?: (task: MemoryTask, name: string) => void;
   beforeCompleting?: (task: MemoryTask, request: Json) => void;
   readonly #cluster: MemoryCluster;
@@ -152,8 +153,11 @@ export class MemoryTransport implements Transport {
 
   #checkpoint(task: MemoryTask, request: Json): Json {
     const { name, value, error, pending, cancel_child } = request;
-    const content = pending ? { pending } : error ? { error } : { value };
-    const isFree = pending ? !task.checkpoints.has(name) : !task.isStored(name);
+    if (!pending) this.beforeStoring?.(task, name);
+    this.#leased(request.lease);
+    const known = task.checkpoints.get(name);
+    const content = { ...(pending ? { pending } : error ? { error } : { value }), once: request.once ?? known?.once };
+    const isFree = !task.isStored(name) && (!pending || !known || Boolean(request.once && !known.once));
     if (isFree && cancel_child) {
       // A turn may also cancel the work that earlier turns have started.
       const other = this.#cluster.tasks.find((each) => each.id === cancel_child && !each.conversation);

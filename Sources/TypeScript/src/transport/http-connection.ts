@@ -1,13 +1,13 @@
 /** A connection for JSON calls. The usual response bypasses `node:http`, which takes longer than the rest of a call. */
 
 import type * as nodeHttp from "node:http";
-import { createRequire } from "node:module";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { loadBuiltin } from "./builtins.ts";
 
 /** An `import` would also load and compile Node's `fetch`. */
-export const http: typeof nodeHttp = createRequire(process.execPath)("node:http");
+export const http = loadBuiltin<typeof nodeHttp>("node:http");
 
 export interface Reply {
   status: number;

@@ -7,7 +7,7 @@ import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls, createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { AmasError } from "../errors.ts";
 import { HttpConnection, http, type Reply } from "./http-connection.ts";
-import { EndpointFailure, REQUEST_SECONDS } from "./http-failover.ts";
+import { EndpointFailure, REQUEST_SECONDS, SLOWEST_BYTES_PER_SECOND } from "./http-failover.ts";
 import type { CallOptions } from "./transport.ts";
 
 interface SendOptions extends CallOptions {
@@ -19,7 +19,6 @@ const CONNECT_SECONDS = 3;
 const TICK_SECONDS = 0.25;
 /** The silence before a probe, and the probe's timeout. */
 const PROBE_SECONDS = 5;
-const SLOWEST_BYTES_PER_SECOND = 100_000;
 const IDLE_CONNECTIONS = 256;
 const BUFFERED_PIECES = 16;
 
@@ -39,9 +38,6 @@ export class Endpoint {
   #isClosed = false;
 
   constructor(url: string, tls: SecureContextOptions | undefined) {
-    if (!/^https?:\/\/[^@/]+(\/|$)/i.test(url)) {
-      throw new TypeError("an endpoint must be a URL without credentials, such as https://amas.example.org");
-    }
     this.url = url;
     this.#address = new URL(url);
     this.#root = this.#address.pathname.replace(/\/$/, "");

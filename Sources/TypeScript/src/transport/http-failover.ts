@@ -6,6 +6,8 @@ import type { CallOptions } from "./transport.ts";
 
 /** A node holds a request for up to 5 s during an election. */
 export const REQUEST_SECONDS = 7;
+/** A large request gets more time. */
+export const SLOWEST_BYTES_PER_SECOND = 100_000;
 const RETRIED_STATUSES = [408, 429, 502, 503, 504];
 const FIRST_BACKOFF_SECONDS = 0.05;
 const LONGEST_BACKOFF_SECONDS = 1;

@@ -2,26 +2,12 @@ import type { IncomingMessage } from "node:http";
 import type { SecureContextOptions } from "node:tls";
 import { Unavailable } from "../errors.ts";
 import type { Json } from "../values/json.ts";
-import { runningNode } from "./dev-node.ts";
+import { loadBuiltin } from "./builtins.ts";
+import { type ConnectionOptions, credentialsOf, type TlsOptions } from "./credentials.ts";
 import type { Reply } from "./http-connection.ts";
 import { Endpoint, firstPiece, readBody, streamBody } from "./http-endpoint.ts";
-import { decode, errorOf, Failover, refusal, retryFor, splitUrls } from "./http-failover.ts";
+import { decode, errorOf, Failover, refusal, retryFor } from "./http-failover.ts";
 import type { CallOptions, ModelRequest, Transport } from "./transport.ts";
-
-/** In PEM. `ca` replaces the default authorities. */
-export interface TlsOptions {
-  ca?: string | Uint8Array | (string | Uint8Array)[];
-  cert?: string | Uint8Array;
-  key?: string | Uint8Array;
-}
-
-export interface ConnectionOptions {
-  /** One endpoint, a comma-separated list or an array. The default is AMAS_URL, or a running `amas dev`. */
-  url?: string | readonly string[];
-  /** The default is AMAS_TOKEN. */
-  token?: string;
-  tls?: TlsOptions;
-}
 
 const MODEL_FAILOVER_SECONDS = 30;
 /** With these, another node may serve a model call. Other errors are those of the request or of the providers. */
@@ -34,16 +20,7 @@ export class HttpTransport implements Transport {
   readonly #failover: Failover<Endpoint>;
 
   constructor(options: ConnectionOptions = {}) {
-    let urls = splitUrls(options.url || process.env.AMAS_URL || "");
-    let token = (options.token || process.env.AMAS_TOKEN || "").trim();
-    const dev = urls.length > 0 && token ? undefined : runningNode();
-    if (dev && urls.every((url) => url === dev.url)) {
-      urls = [dev.url];
-      token ||= dev.key;
-    }
-    if (urls.length === 0) throw new TypeError("no endpoint: start amas dev, set AMAS_URL or pass url");
-    if (!token) throw new TypeError("no API key: set AMAS_TOKEN or pass token");
-    if (/[^ -~]/.test(token)) throw new TypeError("the API key must be printable ASCII");
+    const { urls, token } = credentialsOf(options, loadBuiltin);
     this.#token = token;
     this.#tls = options.tls;
     this.#failover = new Failover(urls.map((url) => new Endpoint(url, options.tls as SecureContextOptions)));

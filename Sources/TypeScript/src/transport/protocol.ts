@@ -27,6 +27,7 @@ export interface Job {
   cancelling?: boolean;
   dry_replay?: boolean;
   recorded?: boolean;
+  features?: string[];
   backtest?: { backtest_id: string; model_checkpoints: string[] };
   has_checkpoints?: boolean;
   deferred?: boolean;
@@ -60,4 +61,5 @@ export interface Checkpoint {
   pending?: boolean;
   discarded?: boolean;
   follows_dropped_message?: boolean;
+  once?: "started" | "unknown" | "settled";
 }

@@ -20,6 +20,12 @@ export interface ModelRequest {
   signal: AbortSignal;
 }
 
+/** How a client reaches a cluster. */
+export interface ClientTransport extends Pick<Transport, "call" | "stream"> {
+  /** Unfinished and later calls fail. */
+  close(): void;
+}
+
 /** How a worker reaches a cluster: over HTTP, or in memory in a test. Every call must be safe to repeat. */
 export interface Transport {
   /** The endpoint in use. */

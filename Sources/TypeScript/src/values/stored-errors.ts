@@ -2,12 +2,11 @@
 
 import { inspect } from "node:util";
 import { isNativeError } from "node:util/types";
-import * as errors from "../errors.ts";
+import { NonRetryableError } from "../errors.ts";
+import type { ErrorClasses } from "./error-classes.ts";
 import { type Json, stringify } from "./json.ts";
 import { clean } from "./text.ts";
 import { fromTyped, toTyped } from "./typed.ts";
-
-export type ErrorClass = abstract new (...parameters: never[]) => Error;
 
 export interface StoredError {
   type: string;
@@ -18,6 +17,9 @@ export interface StoredError {
   thrown?: Json;
   stack?: string;
   properties: Record<string, Json>;
+  /** The properties that are inherited or not enumerable, and those whose keys are from `Symbol.for`. */
+  hidden?: Record<string, Json>;
+  symbols?: Record<string, Json>;
   cause?: StoredError;
   /** The first errors of an `AggregateError`. */
   members?: StoredError[];
@@ -30,7 +32,7 @@ const NAME_BYTES = 128;
 const MOST_CAUSES = 8;
 const SECRET_NAME =
   /authorization|password|secret|cookie|api.?key|-(key|token)$|(^|access.?|refresh.?|auth.?)token$|^_header$/i;
-const BUILT_IN = { Error, AggregateError, RangeError, ReferenceError, SyntaxError, TypeError, URIError, DOMException };
+const SEPARATE_PROPERTIES = ["name", "message", "stack", "cause", "__proto__"];
 
 export function isError(value: unknown): value is Error {
   return value instanceof Error || isNativeError(value);
@@ -45,86 +47,100 @@ export function causesOf(error: unknown): unknown[] {
   return causes;
 }
 
-export class ErrorClasses {
-  readonly #prototypes = new Map<string, object>();
-  readonly #names = new Map<object, string>();
-  readonly #reported = new Set<string>();
-  readonly #warn: (message: string) => void;
+/** The same, with the members of an `AggregateError` and their causes. */
+export function leavesOf(error: unknown): unknown[] {
+  const members: unknown[] = error instanceof AggregateError ? (error.errors ?? []) : [];
+  return [error, ...members].flatMap(causesOf);
+}
 
-  constructor(classes: readonly ErrorClass[], warn: (message: string) => void) {
-    this.#warn = warn;
-    for (const [name, known] of Object.entries(BUILT_IN)) this.#add(name, known.prototype);
-    // A library may have classes of the same names, such as `APIError`.
-    for (const [name, known] of Object.entries(errors)) this.#add(`amas.${name}`, known.prototype);
-    for (const known of classes) this.#add(known.name, known.prototype);
+export function toStored(error: unknown, classes: ErrorClasses, bytes = ERROR_BYTES): StoredError {
+  if (!isError(error)) {
+    const text = typeof error === "string" ? error : inspect(storable(error, bytes), { depth: 0 });
+    return { type: typeof error, message: fitted(text, bytes / 3), properties: {}, thrown: storable(error, bytes / 2) };
   }
+  const known = classes.classOf(error);
+  const stored: StoredError = {
+    type: fitted(error.constructor.name, NAME_BYTES),
+    message: fitted(String(error.message), bytes / 3),
+    restoredAs: known.name,
+    stack: fitted(String(error.stack ?? ""), bytes / 6),
+    properties: { name: fitted(String(error.name), NAME_BYTES) },
+  };
+  for (const [key, value, isHidden] of propertiesOf(error, known.prototype)) {
+    const name = typeof key === "string" ? key : (Symbol.keyFor(key) ?? "");
+    const json = storable(withoutSecret(name, value), bytes - SMALLEST_CAUSE_BYTES - sizeOf(stored) - sizeOf(name));
+    if (json === undefined) continue;
+    const group = typeof key === "symbol" ? "symbols" : isHidden ? "hidden" : "properties";
+    stored[group] = { ...stored[group], [name]: json };
+  }
+  if (error instanceof AggregateError) {
+    const count = Math.max(Math.floor((bytes - sizeOf(stored)) / SMALLEST_CAUSE_BYTES), 0);
+    stored.members = [...error.errors].slice(0, count).map((each) => toStored(each, classes, SMALLEST_CAUSE_BYTES));
+  }
+  const rest = bytes - sizeOf(stored);
+  if (error.cause !== undefined && rest >= SMALLEST_CAUSE_BYTES) stored.cause = toStored(error.cause, classes, rest);
+  return stored;
+}
 
-  describe(error: unknown, bytes = ERROR_BYTES): StoredError {
-    if (!isError(error)) {
-      const message = fitted(
-        typeof error === "string" ? error : inspect(storable(error, bytes), { depth: 0 }),
-        bytes / 3,
-      );
-      return { type: typeof error, message, properties: {}, thrown: storable(error, bytes / 2) };
-    }
-    const stored: StoredError = {
-      type: fitted(error.constructor.name, NAME_BYTES),
-      message: fitted(String(error.message), bytes / 3),
-      restoredAs: this.#knownClassOf(error),
-      stack: fitted(String(error.stack ?? ""), bytes / 6),
-      properties: { name: fitted(String(error.name), NAME_BYTES) },
-    };
-    const properties = { code: Reflect.get(error, "code"), ...error };
-    for (const [name, value] of Object.entries(properties)) {
-      if (value === undefined || ["name", "message", "stack", "cause", "__proto__"].includes(name)) continue;
-      const json = storable(withoutSecret(name, value), bytes - SMALLEST_CAUSE_BYTES - sizeOf(stored) - sizeOf(name));
-      if (json !== undefined) stored.properties[name] = json;
-    }
-    if (error instanceof AggregateError) {
-      const count = Math.max(Math.floor((bytes - sizeOf(stored)) / SMALLEST_CAUSE_BYTES), 0);
-      stored.members = [...error.errors].slice(0, count).map((member) => this.describe(member, SMALLEST_CAUSE_BYTES));
-    }
-    const rest = bytes - sizeOf(stored);
-    if (error.cause !== undefined && rest >= SMALLEST_CAUSE_BYTES) stored.cause = this.describe(error.cause, rest);
-    return stored;
-  }
+export function fromStored(stored: StoredError, classes: ErrorClasses): unknown {
+  if (!stored.restoredAs) return stored.thrown === undefined ? stored.message : fromTyped(stored.thrown);
+  const prototype = classes.prototypeOf(stored.restoredAs, stored.properties.name);
+  const error = new Error(stored.message, stored.cause && { cause: fromStored(stored.cause, classes) });
+  error.stack = stored.stack;
+  const define = (key: PropertyKey, value: unknown, enumerable: boolean): void =>
+    void Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
+  const members = stored.members?.map((member) => fromStored(member, classes));
+  if (members) define("errors", members, true);
+  for (const [name, value] of Object.entries(stored.properties)) define(name, fromTyped(value), true);
+  for (const [name, value] of Object.entries(stored.hidden ?? {})) define(name, fromTyped(value), false);
+  for (const [name, value] of Object.entries(stored.symbols ?? {})) define(Symbol.for(name), fromTyped(value), false);
+  return Object.setPrototypeOf(error, prototype);
+}
 
-  restore(stored: StoredError): unknown {
-    if (!stored.restoredAs) return stored.thrown === undefined ? stored.message : fromTyped(stored.thrown);
-    const prototype = this.#prototypes.get(stored.restoredAs);
-    if (!prototype) {
-      throw new errors.Diverged(`a stored error has the class ${stored.restoredAs}; add it to the worker's errors`);
+/**
+ * All that a copy with the `known` prototype would lack, with whether it is hidden from `Object.keys`. The marks by which
+ * libraries recognise their errors come first, so that no large property displaces them.
+ */
+function propertiesOf(error: Error, known: object): [string | symbol, unknown, boolean][] {
+  const found = new Map<string | symbol, boolean>([["code", false]]);
+  let isInherited = false;
+  for (let owner: object | null = error; owner && !isBuiltIn(owner); owner = Object.getPrototypeOf(owner)) {
+    isInherited ||= owner === known;
+    for (const key of Reflect.ownKeys(owner)) {
+      const { get, value, enumerable } = Object.getOwnPropertyDescriptor(owner, key) ?? {};
+      if (typeof key === "symbol" && !Symbol.keyFor(key)) {
+        if (owner === error && enumerable && value === true) throw privateMark(error, key);
+      } else if (!found.has(key) && (get || !isInherited)) {
+        // A getter is read now, because a copy has no private fields.
+        found.set(key, !(owner === error && enumerable));
+      }
     }
-    const error = new Error(stored.message, stored.cause && { cause: this.restore(stored.cause) });
-    error.stack = stored.stack;
-    if (stored.members)
-      Reflect.set(
-        error,
-        "errors",
-        stored.members.map((member) => this.restore(member)),
-      );
-    for (const [name, value] of Object.entries(stored.properties)) Reflect.set(error, name, fromTyped(value));
-    return Object.setPrototypeOf(error, prototype);
   }
+  for (const key of [...SEPARATE_PROPERTIES, ...(error instanceof AggregateError ? ["errors"] : [])]) found.delete(key);
+  return [...found]
+    .map(([key, isHidden]): [string | symbol, unknown, boolean] => [key, read(error, key), isHidden])
+    .filter(([, value]) => value !== undefined && typeof value !== "function")
+    .sort(([, first], [, second]) => Number(second === true) - Number(first === true));
+}
 
-  #add(name: string, prototype: object): void {
-    if (this.#names.has(prototype)) return;
-    if (this.#prototypes.has(name)) throw new TypeError(`errors has two classes with the name ${name}`);
-    this.#prototypes.set(name, prototype);
-    this.#names.set(prototype, name);
-  }
+function isBuiltIn(prototype: object): boolean {
+  return [Error.prototype, DOMException.prototype].includes(prototype as Error) || !Object.getPrototypeOf(prototype);
+}
 
-  #knownClassOf(error: Error): string {
-    let prototype = Object.getPrototypeOf(error);
-    while (prototype && !this.#names.has(prototype)) prototype = Object.getPrototypeOf(prototype);
-    const known = this.#names.get(prototype) ?? "Error";
-    const actual = error.constructor.name;
-    if (prototype?.constructor !== error.constructor && actual !== known && !this.#reported.has(actual)) {
-      this.#reported.add(actual);
-      this.#warn(`checkpoints throw ${actual} as ${known}; for instanceof, add it to the worker's option errors`);
-    }
-    return known;
+function read(error: Error, key: PropertyKey): unknown {
+  try {
+    return Reflect.get(error, key);
+  } catch {
+    return undefined;
   }
+}
+
+function privateMark(error: Error, key: symbol): NonRetryableError {
+  return new NonRetryableError(
+    `a replay could not restore the mark ${String(key)} of the error ${error.name}. Catch the error inside the ` +
+      "checkpoint's function, or create the mark with Symbol.for.",
+    { cause: error },
+  );
 }
 
 /** The error of an HTTP client often has the credentials of its request. */

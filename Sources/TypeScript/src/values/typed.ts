@@ -17,6 +17,7 @@ const restorers: Record<string, (value: Json) => unknown> = {
   set: (items) => new Set(items),
   map: (pairs) => new Map(pairs),
   pairs: Object.fromEntries,
+  array: ({ items, fields }) => Object.defineProperties(items, Object.getOwnPropertyDescriptors(fields)),
 };
 
 export function toTyped(value: unknown, subject: string): Json {
@@ -66,13 +67,14 @@ function convert(value: unknown): Json {
 }
 
 function convertObject(value: object): Json {
-  if (Array.isArray(value)) return Array.from(value, convert);
+  if (Array.isArray(value)) return convertArray(value);
   const prototype = Object.getPrototypeOf(value);
   if (prototype === null || Object.getPrototypeOf(prototype) === null) {
     const members = Object.entries(value).filter(([, member]) => member !== undefined);
     if (TAG in value) return tagged("pairs", members);
     return Object.fromEntries(members.map(([name, member]) => [name.toWellFormed(), convert(member)]));
   }
+  checkStandardClass(value);
   if (isDate(value)) return tagged("datetime", value.toJSON());
   if (isUint8Array(value)) {
     return tagged(Buffer.isBuffer(value) ? "buffer" : "bytes", Buffer.from(value).toString("base64"));
@@ -80,5 +82,35 @@ function convertObject(value: object): Json {
   if (isSet(value)) return tagged("set", [...value]);
   if (isMap(value)) return tagged("map", [...value]);
   if (value instanceof URL) return tagged("url", value.href);
-  throw new TypeError(`a replay could not restore an instance of ${value.constructor?.name}; use plain data`);
+  throw notRestorable(value);
+}
+
+/** The result of a regular expression has further fields, such as `groups`. */
+function convertArray(array: unknown[]): Json {
+  if (!isDirectInstance(array)) throw notRestorable(array);
+  // The indices come first, and then `length`.
+  const names = Object.getOwnPropertyNames(array);
+  const fields = names.slice(names.lastIndexOf("length") + 1).map((name) => [name, Reflect.get(array, name)]);
+  if (fields.length === 0) return Array.from(array, convert);
+  return tagged("array", { items: [...array], fields: Object.fromEntries(fields) });
+}
+
+/** A subclass, or a field that was added to a map, would not come back. */
+function checkStandardClass(value: object): void {
+  if (isUint8Array(value)) {
+    const prototype = Object.getPrototypeOf(value);
+    if (prototype !== Buffer.prototype && !Object.hasOwn(prototype, "BYTES_PER_ELEMENT")) throw notRestorable(value);
+  } else if (!isDirectInstance(value) || Object.keys(value).length > 0) {
+    throw notRestorable(value);
+  }
+}
+
+/** Whether its class extends only `Object`, also if that is of another realm, as in a test runner. */
+function isDirectInstance(value: object): boolean {
+  const base = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? {});
+  return base !== null && Object.getPrototypeOf(base) === null;
+}
+
+function notRestorable(value: object): TypeError {
+  return new TypeError(`a replay could not restore this instance of ${value.constructor?.name}; use plain data`);
 }

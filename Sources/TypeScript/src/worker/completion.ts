@@ -1,9 +1,10 @@
 /** Turns the ending of an attempt into the fields of the protocol's `complete`. */
 
 import { inspect } from "node:util";
-import { Cancelled, Diverged, NonRetryableError, RetryLater } from "../errors.ts";
+import { Cancelled, Diverged, NonRetryableError, OutcomeUnknown, RetryLater } from "../errors.ts";
 import type { Attempt, Ending } from "../replay/attempt.ts";
-import { causesOf, isError } from "../values/stored-errors.ts";
+import { brand } from "../values/brands.ts";
+import { causesOf, isError, leavesOf } from "../values/stored-errors.ts";
 import { clean } from "../values/text.ts";
 import type { Turn } from "./conversation.ts";
 
@@ -31,6 +32,8 @@ export class Result<Data = unknown> {
     this.report = report;
   }
 }
+
+brand({ Result });
 
 export function completionOf(attempt: Attempt, ending: Ending, turn: Turn | undefined): object {
   switch (ending.kind) {
@@ -69,6 +72,8 @@ function failure(attempt: Attempt, error: unknown): object {
       retry_after_seconds: Number.isNaN(seconds) ? undefined : Math.min(Math.max(seconds, 0), LONGEST_DELAY_SECONDS),
       traceback: tracebackOf(attempt, error),
       diverged: error instanceof Diverged,
+      outcome_unknown:
+        decisive instanceof OutcomeUnknown && attempt.caught.has(decisive) ? decisive.checkpoint : undefined,
       forget: attempt.top && attempt.caught.take(attempt.top.root, error).slice(0, MOST_FORGOTTEN),
     },
   };
@@ -99,8 +104,8 @@ function listOf(checkpoints: { name: string }[]): string {
 
 /** Libraries throw an error of their own for that of a callback, and `Promise.any` one for several. */
 export function decisiveOf(error: unknown): unknown {
-  const members: unknown[] = error instanceof AggregateError ? (error.errors ?? []) : [];
-  return [error, ...members].flatMap(causesOf).find(isOwnError) ?? error;
+  const leaves = leavesOf(error);
+  return leaves.find((leaf) => leaf instanceof OutcomeUnknown) ?? leaves.find(isOwnError) ?? error;
 }
 
 function isOwnError(error: unknown): boolean {

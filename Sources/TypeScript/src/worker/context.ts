@@ -4,17 +4,18 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { format } from "node:util";
 import { Cancelled, NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
-import { type BranchOptions, isPatched, runBranch } from "../replay/branches.ts";
+import { type Body, type BranchOptions, isPatched, runBranch } from "../replay/branches.ts";
 import { perform } from "../replay/calls.ts";
+import { runContest, signalOf } from "../replay/contests.ts";
 import { type Key, labelOf } from "../replay/names.ts";
 import type { Operation } from "../replay/operation.ts";
 import { Step, type StepOptions } from "../replay/steps.ts";
-import type { Branch } from "../replay/tree.ts";
 import { noteCancellation } from "../replay/triggers.ts";
 import type { WaitOptions } from "../replay/waits.ts";
 import type { Json } from "../values/json.ts";
 import type { Task } from "../values/task.ts";
 import { clean } from "../values/text.ts";
+import { contextOfAnyCopy, shared } from "./copies.ts";
 import type { LogLevel } from "./log.ts";
 import * as operations from "./operations.ts";
 import { branchOf, keyOf, type Place, refuse, runAt, runningPlace } from "./place.ts";
@@ -28,12 +29,24 @@ const CANCELLATION_CHECK_SECONDS = 0.25;
 /** The function of an agent, a branch or a checkpoint. */
 export type Action<Value, Parameters = Json> = (ctx: Context<Parameters>) => Value | PromiseLike<Value>;
 
+/** The contestant of a race that has ended first. */
+export type Winner<Contestants extends Record<string, Action<unknown, never>>> = {
+  [Name in keyof Contestants]: { key: Name; value: Awaited<ReturnType<Contestants[Name]>> };
+}[keyof Contestants];
+
 /** The context of the running agent, branch or checkpoint. */
 export function current(): Context {
-  const place = runningPlace();
-  if (!place) throw new Error("current() was called outside of an agent");
-  return new Context(place);
+  const context = ownContext() ?? contextOfAnyCopy();
+  if (!context) throw new Error("current() was called outside of an agent");
+  return context as Context;
 }
+
+function ownContext(): Context | undefined {
+  const place = runningPlace();
+  return place && new Context(place);
+}
+
+shared.contexts.add(ownContext);
 
 export function enter<Value>(place: Place, action: Action<Value>): Value | PromiseLike<Value> {
   return runAt(place, () => action(new Context({ ...place, isUncertain: false })));
@@ -64,9 +77,9 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return keyOf(this.#place);
   }
 
-  /** Aborts when the attempt ends. */
+  /** Aborts when the attempt ends, and in a contestant of `race` when another has won. */
   get signal(): AbortSignal {
-    return this.#attempt.lease.signal;
+    return signalOf(this.#attempt, branchOf(this.#place));
   }
 
   /** Whether the lease has ended, so that nothing more will be stored. */
@@ -111,15 +124,38 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
 
   /** Calls the function and stores its value or error, or replays what an earlier attempt has stored. */
   step<Value>(name: string, action: Action<Value, Parameters>, options: StepOptions = {}): Promise<Value> {
-    const { turn } = this.#place;
-    const run = (branch: Branch): Value | PromiseLike<Value> => enter({ ...this.#place, branch }, action);
-    const body = turn ? (branch: Branch): Promise<Value> => turn.watching(() => run(branch)) : run;
     return this.#perform(() => {
       if (typeof action !== "function") throw new NonRetryableError(`ctx.step("${name}", …) needs a function`);
-      const known = ["key", "retry", "tool", "readOnly", "input", "background", "compensation"];
+      const known = ["key", "retry", "tool", "readOnly", "once", "input", "background", "compensation"];
       operations.checkOptions("ctx.step", options, known);
       operations.checkOptions("retry", options.retry ?? {}, ["attempts", "backoffSeconds", "maxBackoffSeconds", "on"]);
-      return new Step(this.#attempt, labelOf(name), body, options, String(action));
+      return this.#newStep(name, this.#bodyOf(action), options, String(action));
+    });
+  }
+
+  /**
+   * Runs each function as a branch, and stores the key and the value or error of the first that ends. A replay runs none
+   * of them. The others give up their waits, make no further call, and see `signal` abort. Nothing is undone.
+   */
+  race<Contestants extends Record<string, Action<unknown, Parameters>>>(
+    name: string,
+    contestants: Contestants,
+    options: Pick<StepOptions, "key" | "readOnly" | "input" | "compensation"> = {},
+  ): Promise<Winner<Contestants>> {
+    return this.#perform(() => {
+      operations.checkOptions("ctx.race", options, ["key", "readOnly", "input", "compensation"]);
+      const actions = Object.entries(contestants ?? {});
+      if (
+        actions.length === 0 ||
+        Array.isArray(contestants) ||
+        actions.some(([, each]) => typeof each !== "function")
+      ) {
+        throw new NonRetryableError(
+          `ctx.race("${name}", …) needs functions, as in { timeout: (ctx) => ctx.delay(60) }`,
+        );
+      }
+      const bodies = actions.map(([key, action]): [string, Body] => [key, this.#bodyOf(action)]);
+      return this.#newStep(name, (root) => runContest(this.#attempt, root, bodies), options, String(actions));
     });
   }
 
@@ -130,8 +166,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     } catch (error) {
       this.#attempt.fail(error);
     }
-    const body = (branch: Branch): Value | PromiseLike<Value> => enter({ ...this.#place, branch }, action);
-    return runBranch(this.#attempt, branchOf(this.#place), name, body, String(action), options);
+    return runBranch(this.#attempt, branchOf(this.#place), name, this.#bodyOf(action), String(action), options);
   }
 
   /** A checkpoint that chats show as a tool call: its name, and with `public` its input and result. */
@@ -244,6 +279,16 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
   /** Like `readUpload`, but streams to a file, which appears only when its digest has been checked. */
   downloadUpload(path: string, upload = this.target): Promise<void> {
     return saveUpload(this.#attempt, upload, path);
+  }
+
+  #bodyOf<Value>(action: Action<Value, Parameters>): Body<Value> {
+    return (branch) => enter({ ...this.#place, branch }, action);
+  }
+
+  #newStep(name: string, body: Body, options: StepOptions, source: string): Step {
+    const { turn } = this.#place;
+    const watched: Body = turn ? (branch) => turn.watching(() => body(branch)) : body;
+    return new Step(this.#attempt, labelOf(name), watched, options, source);
   }
 
   #perform<Value>(describe: () => Operation): Promise<Value> {

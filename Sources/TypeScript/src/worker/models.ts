@@ -1,11 +1,16 @@
 /** `ctx.fetch`: model calls with the lease. */
 
 import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Interrupted, NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
+import { signalOf } from "../replay/contests.ts";
 import { type Branch, type Level, tick } from "../replay/tree.ts";
 import { noteCancellation } from "../replay/triggers.ts";
 import { digest } from "../values/text.ts";
+import { ResponseItems } from "./response-items.ts";
+
+const HOLD_MILLISECONDS = 5;
 
 /** With the same idempotency key, a request gets the same response. */
 interface Sent {
@@ -19,11 +24,12 @@ interface Sent {
 export class ModelCalls {
   /** It stays the same during the attempt, whichever node serves a call. */
   readonly baseUrl: string;
-  /** A cancellation that a framework has caught as the error of a tool. The next call throws it. */
-  cancellation?: unknown;
   readonly #attempt: Attempt;
   /** Equal requests of one branch, in order. */
   readonly #sent = new Map<string, Sent[]>();
+  /** How often each branch has made each request. */
+  readonly #counts = new Map<string, number>();
+  readonly #items = new ResponseItems();
 
   constructor(attempt: Attempt) {
     this.baseUrl = `${attempt.lease.transport.url}/v1`;
@@ -32,11 +38,12 @@ export class ModelCalls {
 
   async fetch(branch: Branch, request: Request): Promise<Response> {
     const attempt = this.#attempt;
-    const { cancellation } = this;
-    this.cancellation = undefined;
-    if (cancellation) {
+    const swallowed = branch.lineage.find((outer) => outer.swallowedCancellation)?.swallowedCancellation;
+    if (swallowed) {
+      // `streamText` would swallow this error too.
+      if (!/"stream":\s*true/.test(await request.text())) branch.takeSwallowedCancellation();
       noteCancellation();
-      throw cancellation;
+      throw swallowed;
     }
     if (attempt.ending && !branch.level.call) throw new Interrupted("the attempt has ended");
     attempt.caught.markHandled(attempt.caught.before(branch, tick(), undefined));
@@ -54,28 +61,53 @@ export class ModelCalls {
     if (!request.url.startsWith(base)) throw new NonRetryableError("ctx.fetch serves only URLs under ctx.baseUrl");
     let onFailure = (): void => {};
     let received: Promise<unknown> | undefined;
+    let identity = "";
     attempt.requests++;
+    branch.openRequests++;
     try {
-      const body = new Uint8Array(await request.arrayBuffer());
+      const path = `/v1/${request.url.slice(base.length)}`;
+      const body = this.#items.inlined(path, new Uint8Array(await request.arrayBuffer()));
+      noteReportedTools(branch, Buffer.from(body.buffer, body.byteOffset, body.length));
       const headers = Object.fromEntries(request.headers);
       headers.authorization ??= `Bearer ${attempt.lease.job.lease}`;
       const { job } = attempt.lease;
       if (job.replay_model_calls || job.recorded) onFailure = this.#label(branch, headers, body);
-      const path = `/v1/${request.url.slice(base.length)}`;
-      const signal = anyOf(request.signal, attempt.lease.signal);
+      if (job.replay_model_calls) identity = await this.#awaitTurn(branch, body);
+      const signal = anyOf(request.signal, signalOf(attempt, branch));
       const response = await attempt.lease.transport.callModel({ method: request.method, path, headers, body, signal });
       if (!response.ok) onFailure();
       if (!response.body) return response;
       // The body is read ahead, so that the request ends even if the agent never reads it.
-      const { readable, writable } = new TransformStream({}, {}, { highWaterMark: Number.MAX_SAFE_INTEGER });
+      const { readable, writable } = new TransformStream(
+        this.#items.reader(path),
+        {},
+        { highWaterMark: Number.MAX_SAFE_INTEGER },
+      );
       received = response.body.pipeTo(writable).catch((error) => error && !request.signal.aborted && onFailure());
       return new Response(readable, response);
     } catch (error) {
       onFailure();
       throw error;
     } finally {
-      void Promise.resolve(received).then(() => attempt.requests--);
+      branch.level.requests.delete(identity);
+      void Promise.resolve(received).then(() => {
+        attempt.requests--;
+        branch.openRequests--;
+      });
     }
+  }
+
+  /** A replayed response must not win a race that it has lost; see `timing.ts`. Returns what identifies the request. */
+  async #awaitTurn({ level, prefix }: Branch, body: Uint8Array): Promise<string> {
+    const attempt = this.#attempt;
+    const request = prefix + digest(body);
+    this.#counts.set(request, (this.#counts.get(request) ?? 0) + 1);
+    const identity = digest(`${this.#counts.get(request)} ${request}`);
+    level.requests.add(identity);
+    attempt.requests--;
+    while (level.order.timedCalls.holds(identity) && !attempt.ending) await sleep(HOLD_MILLISECONDS);
+    attempt.requests++;
+    return identity;
   }
 
   /** Names the place of the call. Returns a function that keeps its idempotency key for a retry. */
@@ -100,6 +132,15 @@ export class ModelCalls {
       sent.hasFailed = true;
     };
   }
+}
+
+/** A request with the outcome of a tool begins the next round. That outcome may be a denial, for which no tool has run. */
+function noteReportedTools(branch: Branch, body: Buffer): void {
+  const { uncalledTools, lastToolCall } = branch;
+  for (const id of uncalledTools.keys()) if (body.includes(JSON.stringify(id))) uncalledTools.delete(id);
+  if (lastToolCall === undefined || !body.includes(JSON.stringify(lastToolCall))) return;
+  branch.lastToolCall = undefined;
+  if (branch.openRequests === 1 && branch.calls.size === 0) branch.callNames.beginRound();
 }
 
 /** On Node 20, the garbage collector can disconnect the signal of `AbortSignal.any`. */

@@ -17,6 +17,8 @@ export interface Place {
   models: ModelCalls;
   journal: JournalLog;
   logger: Logger | null;
+  /** The `durableTools` of the copy of the package that runs the agent. Other copies call it. */
+  durableTools: (...parameters: never[]) => unknown;
   /** True if only `AsyncLocalStorage` has found it. */
   isUncertain?: boolean;
 }

@@ -1,7 +1,7 @@
 /** Identifies the code of a worker that has no version, so that a backtest notices a change anywhere in it. */
 
 import { randomUUID } from "node:crypto";
-import { createRequire } from "node:module";
+import { loadBuiltin } from "../transport/builtins.ts";
 import { digest } from "../values/text.ts";
 
 /** The digest of the modules that the process has loaded from outside `node_modules`. */
@@ -9,7 +9,7 @@ export function digestOfProgram(): string {
   const hashes: string[] = [];
   try {
     // Some builds of Node have no inspector.
-    const { Session }: typeof import("node:inspector") = createRequire(import.meta.url)("node:inspector");
+    const { Session } = loadBuiltin<typeof import("node:inspector")>("node:inspector");
     const session = new Session();
     session.connect();
     // Enabling the debugger reports every loaded script at once. The session opens no port.

@@ -1,6 +1,6 @@
 /** Runs claimed jobs, from loading their history to reporting their end. */
 
-import { Cancelled, Interrupted, NonRetryableError } from "../errors.ts";
+import { Cancelled, NonRetryableError } from "../errors.ts";
 import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
 import { Backtest } from "../replay/backtest.ts";
 import { awaitUnawaited, runBody } from "../replay/branches.ts";
@@ -11,12 +11,13 @@ import { renew } from "../transport/heartbeats.ts";
 import { Lease } from "../transport/lease.ts";
 import type { Job } from "../transport/protocol.ts";
 import type { Transport } from "../transport/transport.ts";
-import { causesOf, type ErrorClass, ErrorClasses } from "../values/stored-errors.ts";
+import { type ErrorClass, ErrorClasses } from "../values/error-classes.ts";
 import { digest } from "../values/text.ts";
 import { completionOf, decisiveOf, tracebackOf } from "./completion.ts";
 import { enter } from "./context.ts";
 import { Turn } from "./conversation.ts";
 import { type Agent, checkJob } from "./definitions.ts";
+import { durableTools } from "./durable-tools.ts";
 import { JournalLog, type Logger } from "./log.ts";
 import { ModelCalls } from "./models.ts";
 import { type Place, places } from "./place.ts";
@@ -33,13 +34,14 @@ const ANNOUNCEMENTS: Record<Ending["kind"], string> = {
 export interface RunnerSettings {
   agents: Map<string, Agent>;
   version: string | undefined;
-  errors: readonly ErrorClass[];
+  errors: readonly [string, ErrorClass][];
   logger: Logger | null;
   slots: number;
   idleSeconds: number;
   settleSeconds: number;
   /** For a test, which has no dashboard to link to, and takes leases away on purpose. */
   isQuiet?: boolean;
+  onInference?: Host["onInference"];
 }
 
 export class Runner {
@@ -114,6 +116,7 @@ export class Runner {
     for (const call of attempt.calls) {
       if (!call.abandon) attempt.interrupt(call.branch.level, (error) => call.settle({ error }));
     }
+    attempt.caught.close();
     this.attempts.delete(attempt);
     this.host.slots.remove(attempt);
   }
@@ -149,6 +152,7 @@ export class Runner {
       models: new ModelCalls(attempt),
       journal: new JournalLog(lease),
       logger: this.#settings.logger,
+      durableTools,
     };
   }
 
@@ -159,10 +163,10 @@ export class Runner {
     const agent = this.#settings.agents.get(job.agent);
     if (!agent || attempt.ending) return attempt.end({ kind: "release" });
     checkJob(agent, job);
+    level.beginReaction();
     const outcome = await awaitUnawaited(attempt, level, await runBody(attempt, branch, () => enter(place, agent.run)));
     if (!outcome) return;
     if ("error" in outcome) throw outcome.error;
-    if (place.models.cancellation) throw place.models.cancellation;
     await level.order.afterReplay("the end of the agent", true);
     if (attempt.backtest) await attempt.backtest.drain(level);
     attempt.end(
@@ -190,19 +194,5 @@ export class Runner {
 
   #announce({ job }: Lease, event: string): void {
     this.#progressLogger?.info(`${job.agent} ${event}: ${this.#transport.url}/ui/tasks/${job.task_id}`);
-  }
-}
-
-/** Fails only the attempt whose code has thrown. For any other error, Node does what it would without a listener. */
-export function onUncaughtException(error: Error): void {
-  const place = places.getStore();
-  if (causesOf(error).some((cause) => cause instanceof Interrupted)) return;
-  if (place) {
-    const { attempt, logger } = place;
-    if (attempt.ending) logger?.warn(`uncaught after ${attempt.lease.job.task_id}: ${tracebackOf(attempt, error)}`);
-    attempt.fail(error);
-  } else if (process.listeners("uncaughtException").every((listener) => listener === onUncaughtException)) {
-    console.error(error);
-    process.exit(1);
   }
 }

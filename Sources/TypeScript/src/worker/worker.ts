@@ -4,17 +4,19 @@ import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AccessDenied, APIError, Unavailable } from "../errors.ts";
+import type { ConnectionOptions } from "../transport/credentials.ts";
 import { CALL_SECONDS } from "../transport/flusher.ts";
 import { HEARTBEAT_MILLISECONDS, startStandby } from "../transport/heartbeats.ts";
-import { type ConnectionOptions, HttpTransport } from "../transport/http.ts";
+import { HttpTransport } from "../transport/http.ts";
+import { type KnownErrors, namedClasses } from "../values/error-classes.ts";
 import { type Json, snakeCased } from "../values/json.ts";
-import type { ErrorClass } from "../values/stored-errors.ts";
 import { CLAIM_WAIT_SECONDS, Claims, MOST_LEASES } from "./claims.ts";
 import type { Action } from "./context.ts";
 import { type AgentOptions, createAgent } from "./definitions.ts";
 import { type Logger, standardError } from "./log.ts";
 import { checkOptions } from "./operations.ts";
-import { onUncaughtException, Runner, type RunnerSettings } from "./runner.ts";
+import { listenToProcess } from "./process-events.ts";
+import { Runner, type RunnerSettings } from "./runner.ts";
 
 const VERSION = /^[A-Za-z0-9][\w.+:@/-]{0,127}$/;
 const AGENT_ID = /^[a-z0-9_]{1,64}$/;
@@ -30,8 +32,8 @@ export interface WorkerOptions extends ConnectionOptions {
   version?: string;
   /** Shown in `amas workers`. */
   name?: string;
-  /** The error classes that checkpoints restore, so that `instanceof` works. */
-  errors?: readonly ErrorClass[];
+  /** The error classes that checkpoints restore, so that `instanceof` works. Prefer an object, as in `{ CardDeclined }`. */
+  errors?: KnownErrors;
   /** The default writes to the standard error. */
   logger?: Logger | null;
   /** Steps at once. */
@@ -84,7 +86,7 @@ export class Worker {
     this.queue = queue;
     this.name = options.name ?? `${hostname().slice(0, 64)}-${process.pid}-${randomUUID().slice(0, 4)}`;
     this.version = version;
-    this.settings = { agents: new Map(), version, errors, logger, ...numbersOf(options) };
+    this.settings = { agents: new Map(), version, errors: namedClasses(errors), logger, ...numbersOf(options) };
     this.#connection = options;
   }
 
@@ -111,8 +113,7 @@ export class Worker {
     const updateStandby = (isRenewed: boolean): void =>
       standby.postMessage({ leases: runner.leases.map(({ job }) => job.lease), isRenewed });
     const claims = new Claims(transport, runner, this.#claimFields(), () => updateStandby(false));
-    const stop = (): void => this.stop();
-    process.on("SIGTERM", stop).on("SIGINT", stop).on("uncaughtException", onUncaughtException);
+    const stopListening = listenToProcess(runner.attempts, () => this.stop());
     try {
       await new Promise<void>((resolve, reject) => {
         this.#onStop = resolve;
@@ -127,7 +128,7 @@ export class Worker {
       runner.close();
       transport.close();
       await standby.terminate();
-      process.off("SIGTERM", stop).off("SIGINT", stop).off("uncaughtException", onUncaughtException);
+      stopListening();
     }
   }
 

@@ -166,6 +166,9 @@ class Queue:
     def resume(self, task_id, from_checkpoint, drop_messages):
         self._run(task_id).resume(from_checkpoint=from_checkpoint, drop_messages=drop_messages)
 
+    def settle(self, task_id, checkpoint, happened, value):
+        self._run(task_id).settle(checkpoint, happened=happened, value=value)
+
     def document(self, task_id, seconds):
         task = self._task(task_id)
         task.finished.wait(seconds)

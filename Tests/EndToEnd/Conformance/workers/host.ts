@@ -14,7 +14,8 @@ const { MemoryConversation } = await load("testing/conversation.js");
 const { Conversation } = await load("testing/environment.js");
 const { Run } = await load("testing/run.js");
 const { MemoryTransport } = await load("testing/transport.js");
-const { onUncaughtException, Runner } = await load("worker/runner.js");
+const { listenToProcess } = await load("worker/process-events.js");
+const { Runner } = await load("worker/runner.js");
 
 const TICK_MILLISECONDS = 50;
 const HEARTBEAT_MILLISECONDS = 500;
@@ -140,6 +141,10 @@ class Queue {
     return this.#run(id).resume({ fromCheckpoint: fromCheckpoint ?? undefined, dropMessages });
   }
 
+  settle(id, checkpoint, happened, value) {
+    return this.#run(id).settle(checkpoint, { happened, value });
+  }
+
   async document(id, seconds) {
     const task = this.#task(id);
     if (!task.finishedSequence) await this.#cluster.change(seconds * 1_000, () => task.finishedSequence > 0);
@@ -210,7 +215,7 @@ async function respond(line) {
   }
 }
 
-process.on("uncaughtException", onUncaughtException);
+listenToProcess(new Set(), () => process.exit(0));
 setInterval(() => {
   for (const queue of queues.values()) queue.tick();
 }, TICK_MILLISECONDS);

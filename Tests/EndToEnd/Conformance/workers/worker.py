@@ -142,6 +142,29 @@ async def loser(ctx):
 
 
 @agent()
+async def contest(ctx):
+    contestants = {
+        "work": lambda: effect(ctx, "work"),
+        "note": lambda: ctx.areceive("note"),
+        "timer": lambda: ctx.adelay(86_400),
+    }
+    winner = await mark(ctx, "winner", list(await ctx.arace("first", contestants)))
+    await effect(ctx, "after")
+    return [*winner, await mark(ctx, "note", await ctx.areceive("note"))]
+
+
+@agent()
+async def mailer(ctx):
+    try:
+        sent = await ctx.astep(amas.Checkpoint("mail", once=True), act, ctx, "mail")
+    except amas.OutcomeUnknown as unknown:
+        if not ctx.parameters.get("catches"):
+            raise
+        sent = f"unknown {unknown.checkpoint}"
+    return [await mark(ctx, "mail", sent), await effect(ctx, "last")]
+
+
+@agent()
 async def fallback(ctx):
     try:
         return await effect(ctx, "card")

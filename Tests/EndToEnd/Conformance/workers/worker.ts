@@ -9,6 +9,7 @@ import {
   Cancelled,
   type Context,
   NonRetryableError,
+  OutcomeUnknown,
   Rejected,
   Result,
   RetryLater,
@@ -147,6 +148,28 @@ agent("loser", async (ctx) => {
   await Promise.race([ctx.receive("note"), ctx.delay(0.2)]);
   await effect(ctx, "remind");
   return mark(ctx, "note", await ctx.receive("note"));
+});
+
+agent("contest", async (ctx) => {
+  const { key, value } = await ctx.race("first", {
+    work: (ctx) => effect(ctx, "work"),
+    note: (ctx) => ctx.receive("note"),
+    timer: (ctx) => ctx.delay(86_400),
+  });
+  await mark(ctx, "winner", [key, value]);
+  await effect(ctx, "after");
+  return [key, value, await mark(ctx, "note", await ctx.receive("note"))];
+});
+
+agent<{ catches?: boolean }>("mailer", async (ctx) => {
+  let sent: string;
+  try {
+    sent = await ctx.step("mail", (ctx) => act(ctx, "mail"), { once: true });
+  } catch (error) {
+    if (!(error instanceof OutcomeUnknown && ctx.parameters.catches)) throw error;
+    sent = `unknown ${error.checkpoint}`;
+  }
+  return [await mark(ctx, "mail", sent), await effect(ctx, "last")];
 });
 
 agent("fallback", async (ctx) => {

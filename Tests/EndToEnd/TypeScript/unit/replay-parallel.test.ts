@@ -80,6 +80,8 @@ test("a loop can repeat a name while parallel code awaits its end", async () => 
   const agent = async (ctx) => {
     const loop = async () => [await ctx.step("page", () => sleep(20, 1)), await ctx.step("page", () => 2)];
     const pages = loop();
+    // On a busy machine, the lease ends before the next line does.
+    pages.catch(() => {});
     await sleep(1);
     return (await Promise.all([pages, (async () => await pages)()])).flat();
   };

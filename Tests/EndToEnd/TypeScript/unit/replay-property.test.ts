@@ -3,11 +3,15 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Declined, start } from "./replay-support.ts";
+import { OutcomeUnknown } from "amas";
+import { crash, Declined, start } from "./replay-support.ts";
 
 const SEEDS = Number(process.env.TEST_SEEDS ?? (process.env.TEST_ALL === "yes" ? 500 : 40));
 const LEAVES = ["value", "value", "error", "delay", "child", "approval", "timeout"];
 const NODES = ["sequence", "sequence", "all", "race", "nested"];
+
+const EXPLICIT_LEAVES = ["value", "error", "delay", "approval", "caughtOnce", "settledOnce", "settledOnce"];
+const EXPLICIT_NODES = ["sequence", "sequence", "all", "nested", "contest", "contest"];
 
 function generator(seed) {
   let state = seed * 7_919;
@@ -17,33 +21,73 @@ function generator(seed) {
   };
 }
 
-function generate(choose, id) {
-  if (id.length > 3 || (id.length > 1 && choose([true, false, false]))) return { id, kind: choose(LEAVES) };
-  return { id, kind: choose(NODES), children: [...choose(["ab", "abc"])].map((name) => generate(choose, id + name)) };
+function generate(choose, id, leaves = LEAVES, nodes = NODES) {
+  if (id.length > 3 || (id.length > 1 && choose([true, false, false]))) return { id, kind: choose(leaves) };
+  const kind = choose(nodes);
+  return { id, kind, children: [...choose(["ab", "abc"])].map((name) => generate(choose, id + name, leaves, nodes)) };
 }
 
 async function jitter() {
   if (Math.random() < 0.5) await sleep(Math.random() * 4);
 }
 
-/** `observe` gets what each node returns, and the idempotency key of each effect. */
-async function evaluate(ctx, { id, kind, children }, observe) {
+/** The receiver of one task's effects. The agent loses its lease at the point with the number `crashAt`. */
+class World {
+  points = 0;
+  /** The functions with `once` that must not start again. */
+  started = new Set();
+  #problems = [];
+  #seen = new Map();
+  #crashAt;
+
+  constructor(crashAt) {
+    this.#crashAt = crashAt;
+  }
+
+  get problems() {
+    return [...this.#problems, ...[...this.#seen].filter(([, values]) => values.size > 1)];
+  }
+
+  /** Takes what each node returns, and the idempotency key of each effect. */
+  observe(name, value) {
+    this.#seen.set(name, (this.#seen.get(name) ?? new Set()).add(value));
+  }
+
+  start(id) {
+    if (this.started.has(id)) this.#problems.push(`${id} has started twice`);
+    this.started.add(id);
+  }
+
+  async point(ctx) {
+    if (++this.points === this.#crashAt) await crash(ctx);
+  }
+}
+
+async function evaluate(ctx, { id, kind, children }, world) {
+  const observe = (name, value) => world.observe(name, value);
   const effect = async (ctx) => {
+    if (kind.endsWith("Once")) world.start(id);
+    await world.point(ctx);
     observe(`key of ${id}`, ctx.idempotencyKey);
     observe(ctx.idempotencyKey, id);
     await jitter();
     if (kind === "error") throw new Declined(`${id} ${Math.random()}`);
     return `${id} ${Math.random()}`;
   };
-  const inBranches = () => children.map((child) => ctx.branch(child.id, (ctx) => evaluate(ctx, child, observe)));
+  const inBranches = () => children.map((child) => ctx.branch(child.id, (ctx) => evaluate(ctx, child, world)));
   const inSequence = async (ctx) => {
     const values = [];
-    for (const child of children) values.push(await evaluate(ctx, child, observe));
+    for (const child of children) values.push(await evaluate(ctx, child, world));
     return values;
   };
+  const once = () => ctx.step("mail", effect, { key: id, once: true });
   const actions = {
     value: () => ctx.step("call", effect),
     error: () => ctx.step("call", effect).catch((error) => error.message),
+    caughtOnce: () => once().catch((error) => (error instanceof OutcomeUnknown ? "unknown" : Promise.reject(error))),
+    settledOnce: once,
+    contest: () =>
+      ctx.race("first", Object.fromEntries(children.map((child) => [child.id, (ctx) => evaluate(ctx, child, world)]))),
     delay: () => ctx.delay(0),
     timeout: () => ctx.receive("never", { timeout: 0.01 }),
     approval: () => ctx.approval("ask"),
@@ -56,6 +100,7 @@ async function evaluate(ctx, { id, kind, children }, observe) {
   await jitter();
   const value = await actions[kind]();
   if (!ctx.cancelled) observe(id, JSON.stringify(value));
+  await world.point(ctx);
   return value;
 }
 
@@ -63,17 +108,48 @@ describe("generated agents", { concurrency: 8 }, () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     test(`seed ${seed}`, async () => {
       const program = generate(generator(seed), "r");
-      const seen = new Map();
-      const observe = (name, value) => seen.set(name, (seen.get(name) ?? new Set()).add(value));
+      const world = new World();
       const options = { interrupt: seed % 2 ? true : "end", version: seed % 3 ? "1" : undefined, approveAll: true };
-      const { env, run } = await start((ctx) => evaluate(ctx, program, observe), options);
+      const { env, run } = await start((ctx) => evaluate(ctx, program, world), options);
       await run.result();
       await env.close();
       assert.ok(run.attempts > 1);
-      assert.deepEqual(
-        [...seen].filter(([, values]) => values.size > 1),
-        [],
-      );
+      assert.deepEqual(world.problems, []);
+    });
+  }
+});
+
+/** Settles each unknown outcome as a user would, and returns how many there were. */
+async function finish(run, world) {
+  for (let count = 0; ; count++) {
+    const failure = await run.result().then(
+      () => undefined,
+      (error) => error,
+    );
+    if (!failure) return count;
+    const { reason, subject } = failure.task.document.error_details;
+    assert.equal(reason, "outcome_unknown", failure.message);
+    const happened = world.points % 2 === 0;
+    if (!happened) world.started.delete(subject.match(/mail\[(\w+)]$/)[1]);
+    await run.settle(subject, { happened, value: "settled" });
+  }
+}
+
+describe("generated agents with once and ctx.race, with a crash at every point", { concurrency: 8 }, () => {
+  for (let seed = 1; seed <= Math.ceil(SEEDS / 5); seed++) {
+    test(`seed ${seed}`, async () => {
+      const program = generate(generator(seed), "r", EXPLICIT_LEAVES, EXPLICIT_NODES);
+      const options = { version: seed % 2 ? "1" : undefined, approveAll: true };
+      const runWith = async (world) => {
+        const { env, run } = await start((ctx) => evaluate(ctx, program, world), options);
+        const settled = await finish(run, world);
+        await env.close();
+        assert.deepEqual(world.problems, []);
+        return settled;
+      };
+      const undisturbed = new World();
+      assert.equal(await runWith(undisturbed), 0);
+      for (let point = 1; point <= undisturbed.points; point++) await runWith(new World(point));
     });
   }
 });

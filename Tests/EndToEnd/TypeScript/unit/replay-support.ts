@@ -24,6 +24,12 @@ export async function assertFails(agent, pattern) {
   await assert.rejects(resultOf(agent), pattern);
 }
 
+/** Ends the lease without the worker's knowledge. */
+export async function crash(ctx) {
+  const body = JSON.stringify({ lease: ctx.apiKey, release: true });
+  await ctx.place.attempt.lease.transport.call("POST", "/work/complete", { body }).catch(() => {});
+}
+
 /** A function that throws in its first calls. */
 export function failing(times, create = () => new Declined("declined")) {
   const action = () => {
