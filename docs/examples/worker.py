@@ -14,7 +14,7 @@ def pay(order: str, cents: int, key: str) -> str:
 def refund(ctx: amas.Context) -> str:
     order = ctx.parameters["order"]
     cents = ctx.step("total", sum, ctx.parameters["prices"])
-    ctx.request_approval("refund", "Refund an order", {"order": order, "cents": cents})
+    ctx.approval("refund", "Refund an order", {"order": order, "cents": cents})
     return ctx.step("pay", lambda: pay(order, cents, ctx.idempotency_key))
 
 

@@ -3,8 +3,8 @@
 import re
 import subprocess
 
-from harness import PROJECT
-from support import TIMEOUT, await_agent, awaited_approval, worker_key
+from harness import PROJECT, eventually
+from support import TIMEOUT, await_agent, worker_key
 
 EXAMPLES = PROJECT / "docs/examples"
 
@@ -13,10 +13,12 @@ def test_the_plain_worker(cluster, client, spawn):
     process = spawn(EXAMPLES / "worker.py")
     await_agent(cluster, "refund")
     task = client.submit("refund", {"order": "A-17", "prices": [1200, 350]})
-    assert awaited_approval(cluster, task.id)["parameters"] == {"order": "A-17", "cents": 1550}
+    path = f"/tasks/{task.id}/progress"
+    (request,) = eventually(lambda: cluster.api("GET", path)["steps"][0]["open_approvals"], "an approval request")
+    assert request["parameters"] == {"order": "A-17", "cents": 1550}
     process.kill()
     spawn(EXAMPLES / "worker.py")
-    client.approve(task.id, request="refund")
+    client.approve(task.id, request=request["request"])
     assert client.wait(task.id, timeout=TIMEOUT).data.startswith("refunded 1550 cents for A-17")
 
 

@@ -63,7 +63,7 @@ struct PythonTemplate: AgentTemplate {
 
         class AgentTest(unittest.TestCase):
             def test_it_survives_a_crash_after_every_checkpoint(self):
-                with Environment(worker, interrupt=True) as env:
+                with Environment(worker, interrupt=True, explicit=True) as env:
                     run = env.submit("\#(agentID)", {"name": "Ada"})
                     self.assertEqual(run.result(), f"{run.checkpoints['greeting']}, Ada!")
 

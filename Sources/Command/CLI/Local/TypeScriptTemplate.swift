@@ -99,7 +99,7 @@ struct TypeScriptTemplate: AgentTemplate {
         import { worker } from "./agent.ts";
 
         test("it survives a crash after every checkpoint", async () => {
-          const env = new Environment(worker, { interrupt: true });
+          const env = new Environment(worker, { interrupt: true, explicit: true });
           try {
             const run = await env.submit("\#(agentID)", { name: "Ada" });
             assert.equal(await run.result(), `${run.checkpoints.greeting}, Ada!`);
