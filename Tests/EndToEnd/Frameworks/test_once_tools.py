@@ -29,3 +29,11 @@ def test_a_user_settles_a_tool_whose_worker_has_died(start, framework, is_nested
     assert run._task.checkpoints[name]["error"]["arguments"] == {"order": "A"}
     run.settle(name, happened=happened, value="<settled>")
     assert (run.result(), calls) == (("<B> <settled>", ["A", "B"]) if happened else ("<A> <B>", ["A", "A", "B"]))
+
+
+def test_a_misspelt_tool_is_reported(start, effects, caplog):
+    async def function(ctx):
+        return await SUPPORTS["pydantic"](effects.record, tools=("send",)).run(script(orders("send", "A")))
+
+    start(function, once_tools=["sned"]).result()
+    assert "the tool 'send' can run twice, because once_tools has 'sned'" in caplog.text

@@ -67,7 +67,8 @@ def serve(cluster: Cluster) -> Iterator[Callable[..., str]]:
             name = unique("agent_")
             create_agent(cluster, name, name, **(definition or {}))
             worker = amas.Worker(name, url=cluster.url, token=cluster.key, grace_seconds=0, **options)
-            worker.agent(name)(function)
+            has_turns = (definition or {}).get("conversation")
+            worker.agent(name, **({"conversation": True} if has_turns else {}))(function)
             threading.Thread(target=worker.run, daemon=True).start()
             stack.callback(worker.stop)
             return name

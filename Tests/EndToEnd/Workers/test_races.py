@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+import time
 from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
 from datetime import date
 
@@ -79,10 +80,45 @@ def test_the_error_of_the_first_contestant_is_the_outcome(start):
     assert start(agent, interrupt=True).result() == "caught"
 
 
-def test_a_thread_that_has_lost_a_race_fails_the_step_instead_of_taking_a_message(start):
+def test_a_loser_that_has_used_a_message_is_reported(start, caplog):
+    def handle(ctx):
+        ctx.receive("note")
+        ctx.step("slow", ctx.sleep, 600)
+
     def agent(ctx):
-        pool = ThreadPoolExecutor(2)
-        wait([pool.submit(ctx.receive, "note"), pool.submit(ctx.delay, 0.05)], return_when=FIRST_COMPLETED)
+        ctx.receive("start")
+        return ctx.race("first", {"note": lambda: handle(ctx), "timer": lambda: time.sleep(0.5)}).key
+
+    run = start(agent)
+    run.send("note", 1)
+    run.send("start", 1)
+    assert run.result() == "timer"
+    assert "had begun to handle a message on the topic 'note'" in caplog.text
+
+
+def race_in_threads(ctx, receive):
+    pool = ThreadPoolExecutor(2)
+    wait([pool.submit(receive), pool.submit(ctx.delay, 0.05)], return_when=FIRST_COMPLETED)
+
+
+def test_a_thread_that_outlives_its_checkpoint_takes_no_message(memory, serve_in_memory):
+    def agent(ctx):
+        ctx.step("outer", race_in_threads, ctx, lambda: ctx.receive("note"))
+        if ctx.attempt == 1:
+            memory.send(task, "note", 1)
+            time.sleep(0.2)
+            memory.expire(ctx.api_key)
+        return ctx.receive("note", 0.5)
+
+    with memory.changed:
+        task = memory.submit(serve_in_memory(agent))
+    assert task.finished.wait(TIMEOUT) and task.data == 1
+
+
+@pytest.mark.parametrize("is_in_checkpoint", [False, True])
+def test_a_thread_that_has_lost_a_race_fails_the_step_instead_of_taking_a_message(start, is_in_checkpoint):
+    def agent(ctx):
+        race_in_threads(ctx, lambda: ctx.step("ask", ctx.receive, "note") if is_in_checkpoint else ctx.receive("note"))
         return ctx.receive("note")
 
     with pytest.raises(amas.TaskFailed, match=r"Use ctx\.race"):

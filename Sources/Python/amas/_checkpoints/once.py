@@ -1,5 +1,6 @@
 """The rules for checkpoints whose function must not run twice."""
 
+import difflib
 import functools
 import inspect
 import logging
@@ -14,9 +15,12 @@ from .attempt import Attempt
 
 # The arguments are stored inside an error, which has at most 16 KiB.
 ARGUMENTS_BYTES: int = 8_000
+# Two swapped letters among four have this ratio.
+SIMILARITY: float = 0.75
 
 # The task's journal gets its records too.
 _log: logging.Logger = logging.getLogger("amas.replay")
+_called_tools: set[str] = set()
 
 
 def check_allowed(attempt: Attempt, call: Call) -> None:
@@ -33,6 +37,18 @@ def refuse_inside(attempt: Attempt, branch: Branch, subject: str) -> None:
         attempt.suspend(NonRetryableError(problem))
 
 
+def warn_of_misspelling(tool: str, once_tools: frozenset[str]) -> None:
+    """Takes each call of a framework's tool. An agent may get its tools at any time, so no name is known to be wrong."""
+    if tool in _called_tools:
+        return
+    _called_tools.add(tool)
+    similar = difflib.get_close_matches(tool, once_tools - _called_tools, n=1, cutoff=SIMILARITY)
+    if similar and tool not in once_tools:
+        _log.warning(
+            "the tool %r can run twice, because once_tools has %r instead; is that misspelt?", tool, similar[0]
+        )
+
+
 def has_started(call: Call) -> bool:
     """Whether an earlier attempt has started the function of a call that has no outcome."""
     return call.options.once and call.entry is not None and call.entry.once == "started"
@@ -41,8 +57,9 @@ def has_started(call: Call) -> bool:
 def unknown_outcome(call: Call, function: Callable[[], object]) -> BaseException:
     """The error for a call that has started. No user can settle a cancelled task, so its compensation must run."""
     error = OutcomeUnknown(call.name)
+    # A library may swallow the error.
+    _log.warning("%s", error)
     if cancellation.applies_to(call):
-        _log.warning("%s", error)
         return Cancelled()
     call.shown_arguments = _bounded(_arguments_of(call, function))
     return error

@@ -47,6 +47,8 @@ class Steps:
         # Makes the blocking calls of async checkpoints. It is not the loop's executor, which agents can fill.
         self._executor: Executor = executor
         self._match_seconds: dict[str, float] = {}
+        # Gets the inside of a checkpoint whose function has made calls and has returned.
+        self.before_storing: Callable[[Level], Writing[None]] | None = None
 
     def begin(self, call: Call) -> None:
         if not call.options.name:
@@ -360,6 +362,8 @@ class Steps:
             if error is None and call.level and self._attempt.guard.path.has_timelines(call.level):
                 yield None
                 self._attempt.guard.hold(self._attempt.guard.check_return(call, not is_on_event_loop()))
+            if error is None and call.level and call.level.checkpoints and self.before_storing:
+                yield from self.before_storing(call.level)
             self._attempt.stream.check_replay(call, has_returned=error is None)
             discount_mutations(call)
             self._attempt.observer.note_function_end(call, value)

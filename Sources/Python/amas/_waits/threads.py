@@ -10,7 +10,7 @@ A thread cannot be cancelled, so its wait stays open:
 from typing import NoReturn
 
 from .._checkpoints.attempt import Attempt
-from .._replay.tree import Branch
+from .._replay.tree import Branch, Level
 from ..errors import NonRetryableError
 from .parking import Wait
 
@@ -36,8 +36,17 @@ class ThreadWaits:
             for earlier in self._latest.values() if is_new else ():
                 if (topic := _common_topic(earlier, wait.topics)) and _competes(earlier, branch):
                     self._fail(topic)
-            if is_sync and branch.fork and not branch.is_in_race:
+            if is_sync and any(each.fork for each in branch.lineage()) and not branch.is_in_race:
                 self._latest[branch] = wait
+
+    def take_left_inside(self, level: Level) -> list[Wait]:
+        """The waits of the threads that a checkpoint's function has returned without."""
+        with self._attempt.lease.lock:
+            inside = [wait for wait in self._latest.values() if level.root in wait.call.branch.lineage()]
+            left = [wait for wait in inside if _is_left(wait, level)]
+            for wait in left:
+                del self._latest[wait.call.branch]
+            return left
 
     def check_end(self) -> None:
         """The later wait may also be in a thread, as in the next round of a loop."""
@@ -51,7 +60,7 @@ class ThreadWaits:
         self._attempt.suspend(
             NonRetryableError(
                 f"a thread that the agent no longer waits for takes the message on the topic {topic!r} from a later "
-                "wait, because a thread cannot be cancelled. Use ctx.race or ctx.select, or give ctx.receive a timeout."
+                "wait, because a thread cannot be cancelled. Use ctx.race or ctx.select in place of the threads."
             )
         )
 
@@ -68,6 +77,13 @@ def _competes(earlier: Wait, starter: Branch) -> bool:
         return False
     # A plain thread has no future that would show whether the agent still waits for it.
     return _is_unwanted(earlier) or (thread.is_shared and not earlier.call.has_returned)
+
+
+def _is_left(wait: Wait, level: Level) -> bool:
+    branch = wait.call.branch
+    if not wait.outcome:
+        return not wait.call.has_returned
+    return branch.level is level and branch.is_unwanted and branch.last_call is wait.call
 
 
 def _is_unwanted(wait: Wait) -> bool:

@@ -20,7 +20,7 @@ from .._checkpoints.steps import Steps, finished_entry, unwrap
 from .._checkpoints.turns import pass_turn, wait_for_turn, wait_for_turn_async
 from .._replay.entry import Entry
 from .._replay.tree import Branch, Call, Level, LostRace
-from .._transport.flushes import run_blocking
+from .._transport.flushes import Writing, run_blocking
 from .._transport.lease import CALL_SECONDS
 from .._values.encoding import encode
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
@@ -31,6 +31,12 @@ from .unread import Unread, UnreadMessage, marker_of
 
 Outcome = dict[str, Any]
 
+# The task's journal gets its records too.
+_journal: logging.Logger = logging.getLogger("amas.replay")
+KEPT_MESSAGE: str = (
+    "the loser of a race had begun to handle a message on the topic %r, which no later wait gets. "
+    "Race only the receive, and handle its value after the race."
+)
 UNWANTED_MESSAGE: str = (
     "in %s, a message on the topic %r went to a thread that the agent no longer waits for. "
     "A thread cannot be cancelled: use ctx.race or ctx.select"
@@ -52,6 +58,7 @@ class Waits:
         self._taking: threading.Lock = threading.Lock()
         # The latest wait of each branch inside a race.
         self._racing: dict[Branch, Wait] = {}
+        steps.before_storing = self._giving_up_threads
 
     def run(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
         """The wait keeps its place before later ones until `operation` ends, so that a join can read its results."""
@@ -126,12 +133,23 @@ class Waits:
             given_up = [wait for wait in waits if not wait.is_abandoned and _is_open_or_unread(wait, losers[0].level)]
             for wait in waits:
                 del self._racing[wait.call.branch]
+            kept = [wait.outcome.get("topic") for wait in waits if wait.outcome and wait not in given_up]
             for wait in given_up:
                 wait.is_abandoned = True
                 self._put_back_if_abandoned(wait)
             self.parking.wake_receivers()
+        for topic in filter(None, kept):
+            _journal.warning(KEPT_MESSAGE, topic)
         for wait in given_up if not self._attempt.lease.is_dry else ():
             self._store_cancellation(wait, keeps_pending)
+
+    def _giving_up_threads(self, level: Level) -> Writing[None]:
+        """A replay skips the checkpoint, so a message that one of its threads took afterwards would be lost."""
+        for wait in self.threads.take_left_inside(level):
+            yield None
+            with self._attempt.lease.lock:
+                self._racing[wait.call.branch] = wait
+            self.give_up([wait.call.branch], keeps_pending=False)
 
     def in_thread(self, function: Callable[[], None]) -> Awaitable[None]:
         """For the function of a checkpoint that must block."""

@@ -8,6 +8,7 @@ import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
 from typing import Any, NamedTuple, NoReturn
 
+from .._checkpoints import once
 from .._checkpoints.attempt import attempt_of
 from .._checkpoints.divergence import ADVICE, Diverged
 from .._digests.fingerprint import Opaque
@@ -121,6 +122,8 @@ class Unit(Opaque):
             tool_call_id=tool.call_id if tool else None,
         )
         self._tool: Tool | None = tool
+        if tool and current()._once_tools:
+            once.warn_of_misspelling(tool.name, current()._once_tools)
         self._function: Callable[[], Any] = function
         self._identity: tuple[object, ...] = identity
         self._value: object = None

@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import json
 import math
+import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -222,7 +223,9 @@ class MemoryTransport(Transport):
 
     def _checkpoint(self, task: MemoryTask, request: Json) -> Json:
         name = request["name"]
-        if name in self.lose_outcomes and "pending" not in request and (task, name) not in self._lost:
+        # The name may be given without its branches, key and count.
+        is_named = not self.lose_outcomes.isdisjoint([name, re.sub(r"\[[^\]]*]|#\d+|^.*[:/]", "", name)])
+        if is_named and "pending" not in request and (task, name) not in self._lost:
             self._lost.add((task, name))
             self.cluster.expire(task.lease)
             self.leased(task.lease)

@@ -80,6 +80,8 @@ export class Attempt {
   requests = 0;
   /** True if its running work is not expected to finish. */
   isStalled = false;
+  /** Writes to the task's journal and the worker's log. */
+  warn: (message: string) => void = (message) => this.host.warn(message);
   #resolveEnded: (ending: Ending) => void = () => {};
   #review?: NodeJS.Timeout;
   #interruptions = 0;

@@ -92,7 +92,7 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   call.isOnce = operation.isOnce ?? false;
   if (operation.isCompensation) {
     call.isCompensating = true;
-  } else if (operation.source && branch.isNextItem(operation.source, call.isCompensating)) {
+  } else if (isNextItem(branch, operation, call.isCompensating)) {
     call.isCompensating = false;
     warnOfNextItem(attempt, call.name);
   }
@@ -109,6 +109,16 @@ function begin(attempt: Attempt, branch: Branch, operation: Operation): Call {
   level.unfinishedCount++;
   if (attempt.host.onInference) reportCall(attempt, call, operation);
   return call;
+}
+
+/** A loop that has swallowed `Cancelled` makes the very call again that has thrown it. */
+function isNextItem(branch: Branch, operation: Operation, isCompensating: boolean): boolean {
+  if (operation.source) return branch.isNextItem(operation.source, isCompensating);
+  return isCompensating && operation.functionText !== undefined && branch.cancelledCall === textOf(operation);
+}
+
+function textOf({ label, functionText }: Operation): string {
+  return label + functionText;
 }
 
 /** A wait or an unknown outcome ends the attempt, and the next one could not continue the outer function. */
@@ -276,7 +286,10 @@ export function deliveryOf(
     watchOutcome(call.use, level.latest, (error) => attempt.fail(error));
     branch.message = content.notes.lastMessage ?? branch.message;
     branch.isCompensating ||= isCancelled;
-    if (isCancelled) branch.takeSwallowedCancellation();
+    if (isCancelled) {
+      branch.takeSwallowedCancellation();
+      branch.cancelledCall = textOf(operation);
+    }
     // A loop may go on from a checkpoint that has lost a race against this wait.
     for (const other of operation.mayOverlap && branch.calls.size <= MOST_RACERS ? branch.calls : []) {
       if (other.origin.syncRun === call.origin.syncRun) other.use.freeAt ??= level.latest.position;

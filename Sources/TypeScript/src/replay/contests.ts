@@ -62,6 +62,12 @@ export async function runContest(attempt: Attempt, root: Branch, bodies: [string
 /** After an error a wait stays pending, so that the next attempt keeps its deadline. */
 function stop(attempt: Attempt, loser: Branch, isStored: boolean): void {
   const reason = lostRace();
+  if (loser.message !== loser.level.call?.notes.message) {
+    attempt.warn(
+      "the loser of a race had begun to handle a message, which no later wait gets. " +
+        "Race only the receive, and handle its value after the race.",
+    );
+  }
   for (const call of attempt.calls) {
     if (call.branch.level === loser.level && call.branch.lineage.includes(loser)) call.abandon?.(reason, isStored);
   }

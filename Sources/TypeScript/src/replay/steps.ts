@@ -159,8 +159,9 @@ export class Step implements Operation {
   #unknownOutcome(call: Call): Content {
     const attempt = this.#attempt;
     const unknown = new OutcomeUnknown(call.name);
+    // A library may swallow the error.
+    attempt.warn(unknown.message);
     if (attempt.lease.isCancelling && !call.isCompensating) {
-      attempt.host.warn(`${attempt.lease.job.task_id} is cancelled, and ${unknown.message}`);
       return { error: calls.describeError(attempt, new Cancelled()), notes: call.notes };
     }
     const shown = parse(attempt.lease.redact(stringify(shownArguments(this.options.input))));

@@ -97,6 +97,8 @@ export class Branch {
   readonly #itemSources = new Set<string>();
   /** True once the branch has got `Cancelled`. */
   isCompensating: boolean;
+  /** The name and source text of its last call that has thrown `Cancelled`. */
+  cancelledCall?: string;
   /** A cancellation that a framework has got as the error of a tool, and may not pass on. The next call throws it. */
   swallowedCancellation?: unknown;
   /** The names of the tools that a framework has announced and not called, by the IDs of their calls. */

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect, isDeepStrictEqual } from "node:util";
 import type { Attempt } from "../replay/attempt.ts";
+import { stemOf } from "../replay/names.ts";
 import type { Json } from "../values/json.ts";
 import { Runner, type RunnerSettings } from "../worker/runner.ts";
 import { MemoryCluster } from "./cluster.ts";
@@ -106,7 +107,7 @@ export class Driver {
   #losing(names: readonly string[]): (task: MemoryTask, name: string) => void {
     const lost = new Set<string>();
     return (task, name) => {
-      if (!names.includes(name) || lost.has(`${task.id} ${name}`)) return;
+      if (!(names.includes(name) || names.includes(stemOf(name))) || lost.has(`${task.id} ${name}`)) return;
       lost.add(`${task.id} ${name}`);
       this.cluster.move(task, "queued");
     };

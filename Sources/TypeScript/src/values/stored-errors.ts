@@ -20,6 +20,10 @@ export interface StoredError {
   /** The properties that are inherited or not enumerable, and those whose keys are from `Symbol.for`. */
   hidden?: Record<string, Json>;
   symbols?: Record<string, Json>;
+  /** The properties that were `Headers`. */
+  headers?: string[];
+  /** The properties that were too large. */
+  omitted?: string[];
   cause?: StoredError;
   /** The first errors of an `AggregateError`. */
   members?: StoredError[];
@@ -68,8 +72,13 @@ export function toStored(error: unknown, classes: ErrorClasses, bytes = ERROR_BY
   };
   for (const [key, value, isHidden] of propertiesOf(error, known.prototype)) {
     const name = typeof key === "string" ? key : (Symbol.keyFor(key) ?? "");
-    const json = storable(withoutSecret(name, value), bytes - SMALLEST_CAUSE_BYTES - sizeOf(stored) - sizeOf(name));
+    const isHeaders = typeof key === "string" && isHeadersObject(value);
+    const plain = isHeaders ? Object.fromEntries(value) : withoutSecret(name, value);
+    const json = storable(plain, bytes - SMALLEST_CAUSE_BYTES - sizeOf(stored) - sizeOf(name));
+    const isOmitted = json === undefined && typeof key === "string" && typeof value === "string";
+    if (isOmitted && sizeOf(stored) + sizeOf(name) < bytes) stored.omitted = [...(stored.omitted ?? []), name];
     if (json === undefined) continue;
+    if (isHeaders) stored.headers = [...(stored.headers ?? []), name];
     const group = typeof key === "symbol" ? "symbols" : isHidden ? "hidden" : "properties";
     stored[group] = { ...stored[group], [name]: json };
   }
@@ -94,7 +103,20 @@ export function fromStored(stored: StoredError, classes: ErrorClasses): unknown 
   for (const [name, value] of Object.entries(stored.properties)) define(name, fromTyped(value), true);
   for (const [name, value] of Object.entries(stored.hidden ?? {})) define(name, fromTyped(value), false);
   for (const [name, value] of Object.entries(stored.symbols ?? {})) define(Symbol.for(name), fromTyped(value), false);
+  for (const name of stored.headers ?? []) Reflect.set(error, name, new Headers(Reflect.get(error, name)));
+  for (const name of stored.omitted ?? []) {
+    const get = (): never => {
+      const remedy = "catch the error inside the checkpoint's function";
+      throw new NonRetryableError(`the property ${name} of the error ${stored.type} was too large to store; ${remedy}`);
+    };
+    Object.defineProperty(error, name, { get, configurable: true });
+  }
   return Object.setPrototypeOf(error, prototype);
+}
+
+/** Reading the global `Headers` would load all of `fetch`. */
+function isHeadersObject(value: unknown): value is Iterable<[string, string]> {
+  return Object.prototype.toString.call(value) === "[object Headers]";
 }
 
 /**

@@ -125,8 +125,10 @@ function check(ctx: Context, tools: Record<string, Json>, options: DurableToolsO
   checkOptions("durableTools", options, ["public", "publicApprovals", "readOnly", "once", "toolApproval", "retry"]);
   // A misspelt name would silently let the tool run twice.
   const { once = [] } = options;
-  if (!Array.isArray(once) || once.some((name) => !tools[name]?.execute)) {
-    throw new NonRetryableError(`the option once must list tools that have execute, and it is ${String(once)}`);
+  if (!Array.isArray(once)) throw new NonRetryableError("the option once must be an array of tool names");
+  const unknown = once.find((name) => !tools[name]?.execute);
+  if (unknown !== undefined) {
+    throw new NonRetryableError(`the option once has "${String(unknown)}", which is no tool with execute`);
   }
 }
 

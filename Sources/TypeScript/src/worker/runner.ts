@@ -145,12 +145,17 @@ export class Runner {
       attempt.backtest = new Backtest(attempt, hasLoadedMore, agent?.gatewayOnly);
     }
     attempt.top = attempt.openLevel();
+    const journal = new JournalLog(lease);
+    attempt.warn = (message): void => {
+      this.host.warn(`${lease.job.task_id}: ${message}`);
+      if (!lease.job.dry_replay) journal.add("warn", undefined, message);
+    };
     return {
       branch: attempt.top.root,
       attempt,
       turn: start ? new Turn(attempt, start, isInCheckpoint) : undefined,
       models: new ModelCalls(attempt),
-      journal: new JournalLog(lease),
+      journal,
       logger: this.#settings.logger,
       durableTools,
     };

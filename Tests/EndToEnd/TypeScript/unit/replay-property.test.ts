@@ -10,7 +10,7 @@ const SEEDS = Number(process.env.TEST_SEEDS ?? (process.env.TEST_ALL === "yes" ?
 const LEAVES = ["value", "value", "error", "delay", "child", "approval", "timeout"];
 const NODES = ["sequence", "sequence", "all", "race", "nested"];
 
-const EXPLICIT_LEAVES = ["value", "error", "delay", "approval", "caughtOnce", "settledOnce", "settledOnce"];
+const EXPLICIT_LEAVES = ["value", "retriedError", "delay", "approval", "caughtOnce", "settledOnce", "settledOnce"];
 const EXPLICIT_NODES = ["sequence", "sequence", "all", "nested", "contest", "contest"];
 
 function generator(seed) {
@@ -34,6 +34,8 @@ async function jitter() {
 /** The receiver of one task's effects. The agent loses its lease at the point with the number `crashAt`. */
 class World {
   points = 0;
+  /** The attempts that have failed. After each, a function may run again if no call has followed its error. */
+  failures = 0;
   /** The functions with `once` that must not start again. */
   started = new Set();
   #problems = [];
@@ -71,7 +73,7 @@ async function evaluate(ctx, { id, kind, children }, world) {
     observe(`key of ${id}`, ctx.idempotencyKey);
     observe(ctx.idempotencyKey, id);
     await jitter();
-    if (kind === "error") throw new Declined(`${id} ${Math.random()}`);
+    if (kind === "error" || kind === "retriedError") throw new Declined(`${id} ${Math.random()}`);
     return `${id} ${Math.random()}`;
   };
   const inBranches = () => children.map((child) => ctx.branch(child.id, (ctx) => evaluate(ctx, child, world)));
@@ -84,6 +86,11 @@ async function evaluate(ctx, { id, kind, children }, world) {
   const actions = {
     value: () => ctx.step("call", effect),
     error: () => ctx.step("call", effect).catch((error) => error.message),
+    retriedError: async () => {
+      const { failures } = world;
+      const message = await actions.error();
+      if (!ctx.cancelled) observe(`${id} after ${failures} failures`, message);
+    },
     caughtOnce: () => once().catch((error) => (error instanceof OutcomeUnknown ? "unknown" : Promise.reject(error))),
     settledOnce: once,
     contest: () =>
@@ -127,6 +134,7 @@ async function finish(run, world) {
       (error) => error,
     );
     if (!failure) return count;
+    world.failures++;
     const { reason, subject } = failure.task.document.error_details;
     assert.equal(reason, "outcome_unknown", failure.message);
     const happened = world.points % 2 === 0;

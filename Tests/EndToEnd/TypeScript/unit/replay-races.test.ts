@@ -116,3 +116,25 @@ test("an array's subclass with a field fails the step", () => {
   }
   return assertFails((ctx) => ctx.step("read", () => new Rows()), /instance of Rows/);
 });
+
+test("an error keeps its headers, and refuses to hide a text that was too large", async () => {
+  const fields = { headers: new Headers({ "retry-after": "3", authorization: "key" }), body: "x".repeat(40_000) };
+  const agent = async (ctx) => {
+    const error = await ctx.step("call", () => Promise.reject(Object.assign(new Error(), fields))).catch((e) => e);
+    assert.throws(() => error.body, /body .* too large/);
+    return [error.headers.get("retry-after"), error.headers.get("authorization")];
+  };
+  assert.deepEqual(await resultOf(agent, { interrupt: true }), ["3", "[redacted]"]);
+});
+
+test("a loop that swallows a cancellation has no further effect", async () => {
+  const pay = failing(0);
+  const loop = async (ctx) => {
+    for (let round = 0; round < 4; round++) {
+      await ctx.step("pay", (ctx) => (round === 0 ? ctx.receive("never") : pay())).catch(() => {});
+    }
+  };
+  const { run } = await start(loop, {}, { cancelGraceSeconds: 60 });
+  await run.cancel();
+  assert.equal(pay.calls, 0);
+});
