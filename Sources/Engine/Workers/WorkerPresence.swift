@@ -16,6 +16,7 @@ package final class WorkerPresence: Sendable {
         package var version: String?
         var supportsDryReplay: Bool?
         var supportsBacktests: Bool?
+        var takesOnlyBacktests: Bool?
         var isProtocolTwo: Bool?
         var supportsConversations: Bool?
 
@@ -27,6 +28,7 @@ package final class WorkerPresence: Sendable {
             version = claim.version.isEmpty ? nil : claim.version
             supportsDryReplay = claim.supportsDryReplay ? true : nil
             supportsBacktests = claim.supportsBacktests ? true : nil
+            takesOnlyBacktests = claim.takesOnlyBacktests ? true : nil
             isProtocolTwo = claim.isProtocolTwo
             supportsConversations = claim.supportsConversations
         }
@@ -48,6 +50,7 @@ package final class WorkerPresence: Sendable {
             var claim = JobsClaimed()
             claim.agents = agents ?? []
             claim.version = version ?? ""
+            claim.takesOnlyBacktests = takesOnlyBacktests ?? false
             claim.isProtocolTwo = isProtocolTwo ?? true
             claim.supportsConversations = supportsConversations ?? true
             return JobFilter(claim)
@@ -124,7 +127,7 @@ package final class WorkerPresence: Sendable {
     ) -> Bool {
         workers(tenant: tenant).contains { worker in
             worker.queues.contains(queue) && agent.flatMap { worker.agents?.contains($0) } != false
-                && (version.isEmpty || worker.version == version)
+                && (version.isEmpty || worker.version == version) && worker.takesOnlyBacktests != true
                 && (!withDryReplay || worker.supportsDryReplay == true)
         }
     }
@@ -140,17 +143,17 @@ package final class WorkerPresence: Sendable {
         }
         return await withNextReports {
             serves(queue, agent: agent, version: version, withDryReplay: withDryReplay, tenant: tenant)
-                || cluster.state.leasedReplays.contains(where: isHeld)
+                || cluster.state.leasedReplays.contains { $0.backtestPlace == nil && isHeld($0) }
                 || cluster.state.leasedJobs.contains(where: isHeld)
         }
     }
 
     /// The same for a worker that can run a backtest.
-    package func findsWorker(for backtest: BacktestSpec, tenant: String) async -> Bool {
+    package func findsWorker(for backtest: BacktestSpec, version: String, tenant: String) async -> Bool {
         func fits(_ worker: Worker) -> Bool {
             worker.tenant == tenant && worker.queues.contains(backtest.queue)
                 && worker.agents?.contains(backtest.agent) != false
-                && (backtest.version.isEmpty || worker.version == backtest.version)
+                && (version.isEmpty || worker.version == version)
         }
         return await withNextReports {
             let known = state.withLock { $0.busy.union($0.seen.keys) }

@@ -18,6 +18,7 @@ struct JobDocument {
         (name: "flush", since: ClusterState.workerVersionsSince),
         (name: "once", since: ClusterState.onceCheckpointsSince),
         (name: "tool_call_ids", since: ClusterState.onceCheckpointsSince),
+        (name: "verdicts", since: ClusterState.verdictsSince),
     ]
 
     private let job: JobView
@@ -26,7 +27,7 @@ struct JobDocument {
     private var instructions: Instructions?
     private var features: [String]
     private var agent: AgentSpec?
-    private var backtest: (id: String, modelCheckpoints: [String])?
+    private var backtest: (id: String, modelCheckpoints: [String], recordedVersion: String)?
     var turn: (key: String, number: UInt32, isPublic: Bool)?
     private let deadline: WallTime?
     private let budgetLeft: UInt64?
@@ -62,13 +63,10 @@ struct JobDocument {
 
     /// Turns the job of a record into the run of a backtest.
     mutating func describe(_ backtest: BacktestRecord, _ record: RecordedStep, in live: ClusterState) {
-        self.backtest = (id: backtest.name, modelCheckpoints: record.modelCheckpoints)
+        self.backtest = (id: backtest.name, modelCheckpoints: record.modelCheckpoints, recordedVersion: record.version)
         agent = live.agent(tenant: backtest.tenant, id: backtest.spec.agent)?.record.spec
         features = Self.features(in: live)
-        var tested = Instructions()
-        tested.prompt = backtest.spec.prompt
-        tested.model = backtest.spec.model
-        instructions = tested
+        instructions = record.instructions(forRun: job.record, of: backtest)
     }
 
     /// Whether loading it may need the disk, PostgreSQL or the file store.
@@ -153,6 +151,7 @@ struct JobDocument {
                 json.field("created_by", spec.createdBy)
                 json.field("prompt", instructions?.prompt ?? "")
                 json.field("model", instructions?.model.isEmpty == false ? instructions?.model : ModelChoice.automatic)
+                json.field("overrides", strings: instructions?.overrides ?? [])
                 json.field("deadline", deadline?.rfc3339)
                 json.field("budget_left_usd", decimal: budgetLeft, digits: 6)
                 json.field("traceparent", backtest == nil ? job.trace?.traceparent : nil)
@@ -180,6 +179,7 @@ struct JobDocument {
                     json.object { json in
                         json.field("backtest_id", backtest.id)
                         json.field("model_checkpoints", strings: backtest.modelCheckpoints)
+                        json.field("recorded_version", version: backtest.recordedVersion)
                     }
                 }
                 json.field("recorded", job.isRecorded)

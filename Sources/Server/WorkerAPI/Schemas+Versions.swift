@@ -64,6 +64,7 @@ extension Schemas {
         "rejections": rejections, "open_approval": openApproval, "parts": notedParts,
         "messages": list(of: record(["topic": string, "value": anything, "sent_by": string])),
         "model_responses": list(of: exportedResponse),
+        "conversation": nullable(record(["start": anything, "public": boolean, "history": list(of: anything)])),
     ])
 
     private static let exportedResponse = record([

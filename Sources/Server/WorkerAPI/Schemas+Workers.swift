@@ -116,6 +116,9 @@ extension Schemas {
             "untested": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "skipped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "swapped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...2), "code_changed": boolean,
+            "changed": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
+            "varied": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
+            "stream": reportedStream,
         ],
         required: ["outcome"], isClosed: true)
 
@@ -156,7 +159,7 @@ extension Schemas {
                 "maxItems": .integer(Int64(Limits.version1.agents)),
                 "description": "Default: all agents of the queues.",
             ],
-            "protocol": whole(1...3), "version": workerVersion, "conversations": boolean,
+            "protocol": whole(1...3), "version": workerVersion, "conversations": boolean, "only_backtests": boolean,
             "features": boundedList(of: text(WorkRoutes.featureBytes), 0...WorkRoutes.featuresPerClaim),
             "worker": text(1...Limits.version1.nameBytes), "max": whole(1...Limits.version1.jobsPerClaim),
             "lease_seconds": [
@@ -229,5 +232,6 @@ extension Schemas {
         "cancelling": boolean,
         "deferred": ["type": "boolean", "description": "The parameters and inputs were left out: call /work/job."],
         "version": nullable(string), "dry_replay": boolean, "recorded": boolean, "features": list(of: string),
+        "overrides": list(of: string),
     ]
 }

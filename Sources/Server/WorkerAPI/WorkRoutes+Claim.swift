@@ -37,6 +37,7 @@ extension WorkRoutes {
     private func readClaim(_ call: Call) async throws(Problem) -> Claim {
         let known = [
             "queues", "worker", "agents", "max", "lease_seconds", "protocol", "version", "features", "conversations",
+            "only_backtests",
         ]
         var fields = try fields(of: call, known: known)
         fields.require("queues")
@@ -58,7 +59,11 @@ extension WorkRoutes {
             features.contains("backtest") && command.isProtocolTwo
             && cluster.state.machineVersion >= ClusterState.backtestsSince
         command.supportsConversations = fields.flag("conversations") == true && command.isProtocolTwo
+        command.takesOnlyBacktests = fields.flag("only_backtests") ?? false
         try fields.check()
+        if command.takesOnlyBacktests {
+            try await newest().require(version: ClusterState.verdictsSince, for: "a claim with only_backtests")
+        }
         if version == 3, !cluster.state.supportsBatches {
             try await newest().require(version: ClusterState.batchesSince, for: "a claim with protocol 3")
         }
@@ -108,7 +113,7 @@ extension WorkRoutes {
             if !mayWait { _ = try? await cluster.newest() }
             var share = waiters.reserve(request)
             if share.isEmpty, mayWait {
-                if claim.isProtocolThree, offer == nil {
+                if claim.isProtocolThree, !allowed.takesOnlyBacktests, offer == nil {
                     offer = workers.handOffs.offer(allowed, lease: first.id, tenant: call.tenant, until: deadline)
                     if let offer { claim.command.offer = offer.claim.offer }
                 }

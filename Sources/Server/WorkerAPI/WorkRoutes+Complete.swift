@@ -48,6 +48,7 @@ extension WorkRoutes {
                 guard body["replay"] == nil else { throw .invalid("replay", "can have a result only in a backtest") }
                 if step.job.isRecorded { try await completeRecord(of: step, with: result, changing: change) }
             }
+            if case .failure = completion { try await recordStart(ofFailed: step, error: body["error"]) }
             record(lines, of: step)
             let ending = try await Problem.reporting { try await step.complete(completion, at: clock()) }
             reports.with(step.job.record.queue, ending.rawValue).increment()
@@ -137,7 +138,10 @@ extension WorkRoutes {
     }
 
     private func replayOutcome(_ replay: JSONNode) throws(Problem) -> LeasedStep.Completion {
-        let known = ["outcome", "message", "calls", "hidden", "untested", "skipped", "swapped", "code_changed"]
+        let known = [
+            "outcome", "message", "calls", "hidden", "untested", "skipped", "swapped", "code_changed", "changed",
+            "varied", "stream",
+        ]
         var fields = try replay.fields(known, at: "replay")
         let message = fields.text("message", 0...Self.outputBytes) ?? ""
         try fields.check(within: "replay")

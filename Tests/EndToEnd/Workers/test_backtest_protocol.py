@@ -166,13 +166,22 @@ def test_all_that_a_turn_produces_is_compared(cluster, client, queue):
     cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
     for text in "first", "second":
         task_id = client.conversation(queue.name, "chat").send(text).id
-        queue.work("complete", queue.job("v1", conversations=True), **recorded)
+        job = queue.job("v1", conversations=True)
+        write = {"lease": job["lease"], "part": "reply", "index": 0, "values": ["Gladly"]}
+        cluster.api("POST", "/work/emit", {"writes": [write]})
+        queue.work("complete", job, **recorded)
 
     def turn(**fields):
         return {"conversation": change | fields}
 
+    complete = MATCHES | {"stream": {"same": True}}
+    other_stream = MATCHES | {"stream": {"same": False, "before": "Gladly", "after": "Go away"}}
     cases = [
         ("v2", {}, "same", ""),
+        ("v2", {"replay": other_stream}, "different", "the stream differs"),
+        ("v2", {"replay": MATCHES}, "hidden", "emitted items were not compared"),
+        ("v2", {"replay": complete | {"changed": ["mail"]}}, "different", "other arguments"),
+        ("v1", {"replay": MATCHES | {"changed": ["mail"]}}, "same", ""),
         ("v2", {"result": decomposed}, "different", "the result differs"),
         ("v2", {"output": decomposed}, "different", "the output differs"),
         ("v2", {"summary": "Denied"}, "different", "the summary differs"),
@@ -188,7 +197,7 @@ def test_all_that_a_turn_produces_is_compared(cluster, client, queue):
     ]
     for version, fields, outcome, reason in cases:
         path = start(queue, version=version, task_ids=[task_id])
-        queue.work("complete", queue.job(version, **BACKTEST), replay=MATCHES, **recorded | fields)
+        queue.work("complete", queue.job(version, **BACKTEST), **{"replay": complete} | recorded | fields)
         run = cluster.api("GET", f"{path}/runs/0")
         assert run["outcome"] == outcome and reason in str(run["first_difference"]), (fields, run)
 

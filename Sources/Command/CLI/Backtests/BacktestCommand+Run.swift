@@ -10,7 +10,8 @@ extension BacktestCommand {
         static let configuration = CommandConfiguration(
             abstract: "Start a backtest, follow it, and print how each run differs.",
             discussion: """
-                The agent needs record_days and a running worker. No effect runs, and unchanged model requests are free.
+                The agent needs record_days and a running worker. No checkpoint's effect runs, but code outside \
+                checkpoints does. Unchanged model requests are free.
 
                 \(BacktestGate.exitCodes)
                 """)
@@ -33,6 +34,12 @@ extension BacktestCommand {
         var workerVersion: String?
         @Option(help: ArgumentHelp("An agent that scores each pair of results.", valueName: "agent"))
         var scorer: String?
+        @Option(
+            name: .customLong("repeat"),
+            help: ArgumentHelp(
+                "Also run each task this often unchanged, with paid model calls, to show how much the model varies.",
+                valueName: "count"))
+        var repeats: Int64?
         @Option(help: "Budget for changed model calls, in US dollars. (default: 1.00)", transform: Double.dollars)
         var budgetUsd: Double = 1
         @Flag(help: "Print the backtest's ID and exit without waiting.") var detach = false
@@ -76,6 +83,7 @@ extension BacktestCommand {
             members["model"] = model.map(JSONValue.string)
             members["version"] = workerVersion.map(JSONValue.string)
             members["scorer"] = scorer.map(JSONValue.string)
+            members["repeat"] = repeats.map(JSONValue.integer)
             members["prompt"] = prompt.map(JSONValue.string)
             if let promptFile { members["prompt"] = .string(try InputFile.text(promptFile).trimmed) }
             return JSONValue(members: members)

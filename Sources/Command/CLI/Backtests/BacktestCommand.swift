@@ -29,6 +29,7 @@ struct BacktestCommand: ParsableCommand {
 
         private static func comparison(_ run: JSONValue) -> String {
             var lines = ["\(TaskPrinting.plain(run["task_id"]))  \(run["outcome"]?.stringValue ?? "unfinished")"]
+            if let subject = run["subject"]?.stringValue { lines.append(subject) }
             if case let difference = BacktestReport.firstDifference(of: run), !difference.isEmpty {
                 lines.append(difference)
             }

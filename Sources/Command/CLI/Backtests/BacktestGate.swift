@@ -10,7 +10,7 @@ struct BacktestGate: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Outcomes that fail the command, separated by commas: different, diverged, hidden, failed, or none "
-                + "(default: hidden,failed).", valueName: "outcomes"))
+                + "(default: diverged,hidden,failed).", valueName: "outcomes"))
     var failOn: [String] = []
     @Option(help: ArgumentHelp("Fail if the mean score is lower, or a result has no score.", valueName: "score"))
     var minScore: Double?
@@ -19,7 +19,7 @@ struct BacktestGate: ParsableArguments {
 
     private var failingOutcomes: [String] {
         let names = failOn.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map { String($0) }
-        return names.isEmpty ? ["hidden", "failed"] : names
+        return names.isEmpty ? ["diverged", "hidden", "failed"] : names
     }
 
     func validate() throws {

@@ -4,6 +4,7 @@ import JSON
 struct BacktestReport {
     static let outcomes = ["same", "different", "diverged", "hidden", "failed"]
     private static let differenceCharacters = 100
+    private static let subjectCharacters = 30
 
     let document: JSONValue
 
@@ -12,6 +13,13 @@ struct BacktestReport {
     var isRunning: Bool { status == "running" }
     private var runs: [JSONValue] { document["runs"]?.arrayValue ?? [] }
     var scores: [Double] { runs.compactMap { $0["score"]?.numberValue } }
+
+    /// The runs of `--repeat`, as a report of their own.
+    private var control: BacktestReport? {
+        guard var members = document["control"]?.objectValue else { return nil }
+        members["runs"] = document["control_runs"]
+        return BacktestReport(document: JSONValue(members: members))
+    }
 
     /// The other runs stopped early, so their cost cannot be compared with that of the whole task.
     var returnedRuns: [JSONValue] {
@@ -36,12 +44,14 @@ struct BacktestReport {
     var progress: String {
         let text = "\(field("finished")) of \(field("total")) runs"
         let outcomes = counts(of: Self.outcomes).joined(separator: ", ")
-        return outcomes.isEmpty ? text : "\(text): \(outcomes)"
+        let summary = outcomes.isEmpty ? text : "\(text): \(outcomes)"
+        return control.map { "\(summary); unchanged, \($0.progress)" } ?? summary
     }
 
     var text: String {
         var parts = [runTable, summary]
         if !returnedRuns.isEmpty { parts.append(totals) }
+        if let control { parts.append(comparison(with: control)) }
         if !counts(of: ["hidden"]).isEmpty {
             parts.append(
                 "A hidden run has the same result, but did not test the change.")
@@ -53,24 +63,40 @@ struct BacktestReport {
     }
 
     static func firstDifference(of run: JSONValue) -> String {
-        ["checkpoint", "message"].compactMap { run["first_difference"]?[$0]?.stringValue }.joined(separator: ": ")
+        run["first_difference"]?["message"]?.stringValue ?? ""
     }
 
     private func field(_ name: String) -> String { TaskPrinting.plain(document[name]) }
 
     private var summary: String {
-        var rows = [["backtest", id]] + ["agent", "model", "version", "scorer"].map { [$0, field($0)] }
+        // A worker with a version may bring its own model.
+        let isModelKnown = field("version").isEmpty || document["overrides"]?.arrayValue?.contains("model") != false
+        let fields = ["agent", "model", "version", "scorer"].filter { $0 != "model" || isModelKnown }
+        var rows = [["backtest", id]] + fields.map { [$0, field($0)] }
         rows.append(["status", "\(status), \(progress)"])
         rows.append(["spent", "\(field("spent_usd")) of \(field("budget_usd")) USD"])
         if let meanScore { rows.append(["mean score", "\(meanScore), over \(scores.count) of \(runs.count) runs"]) }
         return Terminal.table(rows.filter { !$0[1].isEmpty })
     }
 
+    private func comparison(with control: BacktestReport) -> String {
+        var rows = Self.outcomes.map { outcome -> [String] in [outcome, share(of: outcome), control.share(of: outcome)]
+        }
+        if let meanScore, let noise = control.meanScore { rows.append(["mean score", "\(meanScore)", "\(noise)"]) }
+        let table = Terminal.table([["", "CHANGE", "UNCHANGED"]] + rows)
+        return "Beside the unchanged agent with new model responses:\n\(table)"
+    }
+
+    private func share(of outcome: String) -> String {
+        let count = document["outcomes"]?[outcome]?.integerValue ?? 0
+        return "\(count) of \(runs.count) (\(Int((100 * Double(count) / Double(max(1, runs.count))).rounded())) %)"
+    }
+
     private var runTable: String {
         let isScored = !field("scorer").isEmpty
         var header = ["RUN", "TASK", "OUTCOME"] + Measure.allCases.map { $0.rawValue.uppercased() }
         if isScored { header.append("SCORE") }
-        header.append("FIRST DIFFERENCE")
+        header += ["SUBJECT", "FIRST DIFFERENCE"]
         let rows = runs.map { run -> [String] in
             var cells = ["number", "task_id"].map { TaskPrinting.plain(run[$0]) }
             guard let outcome = run["outcome"]?.stringValue else { return cells + ["-"] }
@@ -80,9 +106,14 @@ struct BacktestReport {
                 cells.append(amounts.joined(separator: " -> "))
             }
             if isScored { cells.append(TaskPrinting.plain(run["score"])) }
-            return cells + [String(Self.firstDifference(of: run).prefix(Self.differenceCharacters))]
+            cells.append(Self.shortened(TaskPrinting.plain(run["subject"]), to: Self.subjectCharacters))
+            return cells + [Self.shortened(Self.firstDifference(of: run), to: Self.differenceCharacters)]
         }
         return Terminal.table([header] + rows)
+    }
+
+    private static func shortened(_ text: String, to characters: Int) -> String {
+        text.count <= characters ? text : text.prefix(characters - 3) + "..."
     }
 
     private var totals: String {

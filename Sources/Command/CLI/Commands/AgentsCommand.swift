@@ -55,7 +55,7 @@ struct AgentsCommand: ParsableCommand {
             let fields = [
                 "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue",
                 "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation",
-                "idle_seconds", "record_days", "prompt",
+                "idle_seconds", "record_days", "overrides", "prompt",
             ].map { JSONObject.Member(name: $0, value: agent[$0] ?? .null) }
             Terminal.output(Outline.text(.object(JSONObject(fields))))
             for name in ["tools", "parameters"] where !rows(name).isEmpty {
@@ -116,13 +116,31 @@ struct AgentsCommand: ParsableCommand {
         @Argument(help: "Agent ID.") var id: String
         @Option(help: "A new name. The ID stays.") var name: String?
         @OptionGroup var definition: Definition
+        @Flag(help: "Let each worker with a version use the prompt and the model of its own code.")
+        var noOverrides = false
+        @Flag(help: "With --idle-seconds: also cover the conversations that exist. Shows how many would expire.")
+        var existing = false
+        @Flag(help: "With --existing: make the change.") var yes = false
+
+        func validate() throws {
+            if existing, definition.idleSeconds == nil { throw ValidationError("--existing needs --idle-seconds") }
+            if yes, !existing { throw ValidationError("--yes needs --existing") }
+        }
 
         func run() async throws {
             var body = try definition.members()
             body["name"] = name.map(JSONValue.string)
+            if noOverrides { body["overrides"] = [] }
             guard !body.isEmpty else { throw ValidationError("give the fields to change, such as --prompt-file") }
             let path = "\(AgentsCommand.path)/\(id.percentEncoded)"
-            let agent = try await options.client().request(.patch, path, body: JSONValue(members: body)).body
+            let client = try options.client()
+            let conversations = existing ? try await ExistingConversations(of: id, client: client) : nil
+            if let conversations, let seconds = definition.idleSeconds?.seconds {
+                Terminal.error(conversations.preview(idleSeconds: seconds))
+                guard yes else { return Terminal.error("nothing was changed; repeat the command with --yes") }
+            }
+            let agent = try await client.request(.patch, path, body: JSONValue(members: body)).body
+            try await conversations?.applyIdlePeriod()
             guard options.output == .table else { return TaskPrinting.printJSON(agent) }
             Terminal.output("changed \(TaskPrinting.plain(agent["agent_id"]))")
         }

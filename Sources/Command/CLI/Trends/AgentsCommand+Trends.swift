@@ -39,7 +39,7 @@ extension AgentsCommand {
                 return TaskPrinting.printJSON(JSONValue(members: members))
             }
             let worse = TrendPrinting.lines(found["regressions"]?.arrayValue ?? []).joined(separator: "\n")
-            let parts = [table(trends), Self.canary(trends), Self.changes(trends), worse]
+            let parts = [table(trends), Self.canary(trends), Self.changes(trends), Self.conflicts(trends), worse]
             Terminal.output(parts.filter { !$0.isEmpty }.joined(separator: "\n\n"))
         }
 
@@ -62,6 +62,15 @@ extension AgentsCommand {
                 [current] + TrendPrinting.columns(canary["current_totals"]),
                 [new] + TrendPrinting.columns(canary["totals"]),
             ])
+        }
+
+        private static func conflicts(_ trends: JSONValue) -> String {
+            let lines = (trends["state_conflicts"]?.arrayValue ?? []).map { conflict -> String in
+                func field(_ name: String) -> String { TaskPrinting.plain(conflict[name]) }
+                return "Failed turns of version \(field("version")) that had read the state of version "
+                    + "\(field("written_by")): \(field("failures")). They count for \(field("counted_for"))."
+            }
+            return lines.joined(separator: "\n")
         }
 
         private static func changes(_ trends: JSONValue) -> String {

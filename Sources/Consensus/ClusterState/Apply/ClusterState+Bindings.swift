@@ -150,14 +150,21 @@ extension TaskSpec {
 }
 
 extension AgentSpec {
-    var instructions: Instructions {
+    public var instructions: Instructions {
         var instructions = Instructions()
         instructions.prompt = prompt
         instructions.model = model
+        instructions.isPromptDefault = isPromptDefault
+        instructions.isModelDefault = isModelDefault
         return instructions
     }
 
-    func hasInstructions(of other: AgentSpec) -> Bool {
-        Bytes.equal(prompt, other.prompt) && Bytes.equal(model, other.model)
+    func hasInstructions(of other: AgentSpec) -> Bool { CanonicalEncoder.isSame(instructions, other.instructions) }
+}
+
+extension Instructions {
+    /// The names of the values that replace those in a worker's code.
+    public var overrides: [String] {
+        (prompt.isEmpty || isPromptDefault ? [] : ["prompt"]) + (model.isEmpty || isModelDefault ? [] : ["model"])
     }
 }

@@ -32,10 +32,18 @@ extension ClusterState {
         }
         let percent = queue(tenant: key.tenant, name: job.queue).deployment.canaryPercent
         if percent > 0 {
-            job.kindCode = Self.bucket(of: key, count: 100) < percent ? .canary : .new
+            job.kindCode = canaryBucket(of: key) < percent ? .canary : .new
         } else if job.kindCode == .bound {
             job.kindCode = .new
         }
+    }
+
+    /// From 0 to 99. The turns of a conversation share one, so that a version does not keep meeting the other's state.
+    private func canaryBucket(of key: TaskKey) -> UInt64 {
+        guard supportsVerdicts, let conversation = turn(of: key)?.conversation else {
+            return Self.bucket(of: key, count: 100)
+        }
+        return conversation.digest.bucket(of: 100).value
     }
 
     /// Binds the steps that started before the upgrade, and applies a changed canary share. Returns whether that has

@@ -160,6 +160,7 @@ extension ClusterState {
             report.clearFinish()
         }
         let commitsTurn = spec.isTurn && report.outcomeCode == .completed
+        let version = record.jobs[job].lease.version
         if commitsTurn { report.finishTurn() }
         if command.hasConversation, let rejection = rejection(of: command.conversation, by: key, report) {
             return .rejected(rejection)
@@ -196,7 +197,7 @@ extension ClusterState {
         }
         if report.hasFinish {
             if record.isOnNode { announceRelease(of: key, record) }
-            if commitsTurn { commitTurn(of: key, command.conversation) }
+            if commitsTurn { commitTurn(of: key, command.conversation, by: version) }
             finish(key, &record, spec, report.finish)
         } else {
             continuePlan(key, &record, spec)

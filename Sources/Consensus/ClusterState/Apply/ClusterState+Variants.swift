@@ -2,8 +2,10 @@ import SwiftProtobuf
 
 /// Records what each step ran with, and when that changed for an agent.
 extension ClusterState {
+    private static let stateConflictsPerAgent = 8
+
     /// Called when a step completes or fails, while its binding still names what it started with.
-    func recordVariant(in step: inout StepRecord, at key: StepKey, _ record: TaskRecord, hasFailed: Bool) {
+    mutating func recordVariant(in step: inout StepRecord, at key: StepKey, _ record: TaskRecord, hasFailed: Bool) {
         guard supportsTrends else { return }
         if hasFailed { step.variant.hasFailed_p = true }
         guard let binding = record.binding(ofStep: key.step) else { return }
@@ -11,9 +13,32 @@ extension ClusterState {
         let retained = binding.instructionsKey(tenant: tenant).flatMap { tables.instructions[$0] }
         let instructions = retained ?? agent(tenant: tenant, id: binding.agent)?.record.spec.instructions
         if !binding.version.isEmpty { step.variant.version = binding.version }
+        if hasFailed, let writer = recordStateConflict(of: key.task, binding) { step.variant.version = writer }
         guard let instructions, !instructions.model.isEmpty || !instructions.prompt.isEmpty else { return }
-        step.variant.model = instructions.model
+        // What the code of a version brings is part of that version.
+        let hasVersion = !binding.version.isEmpty
+        if !(hasVersion && instructions.isModelDefault) { step.variant.model = instructions.model }
+        guard !(hasVersion && instructions.isPromptDefault) else { return }
         step.variant.promptDigest = StepVariant.digest(ofPrompt: instructions.prompt)
+    }
+
+    /// Counts a failed turn that has read the state of another version. Returns that version if it is the newer one,
+    /// because old code cannot be blamed for what later code has written.
+    private mutating func recordStateConflict(of task: TaskKey, _ binding: StepBinding) -> String? {
+        guard let writer = turn(of: task)?.conversation.stateVersion, !writer.isEmpty, !binding.version.isEmpty,
+            !Bytes.equal(writer, binding.version), var record = agent(tenant: task.tenant, id: binding.agent)?.record
+        else { return nil }
+        let known = record.stateConflicts.firstIndex {
+            Bytes.equal($0.reader, binding.version) && Bytes.equal($0.writer, writer)
+        }
+        var conflict = known.map { record.stateConflicts.remove(at: $0) } ?? StateConflict()
+        conflict.reader = binding.version
+        conflict.writer = writer
+        conflict.failures = conflict.failures.addingSaturated(1)
+        conflict.lastWall = entry.wallTime
+        record.stateConflicts = Array(record.stateConflicts.suffix(Self.stateConflictsPerAgent - 1)) + [conflict]
+        tables.agents.put(record, at: BytesKey([task.tenant.utf8, binding.agent.utf8]), &entry.changes)
+        return record.isNewer(writer, than: binding.version) ? writer : nil
     }
 
     /// Called before the record gets its new definition.
@@ -53,6 +78,15 @@ extension ClusterState {
         change.percent = percent
         change.changedWall = entry.wallTime
         record.changes = Array(record.changes.suffix(limits.changesPerAgent - 1)) + [change]
+    }
+}
+
+extension AgentRecord {
+    /// By the order of their first deployments. False if that is unknown.
+    public func isNewer(_ version: String, than other: String) -> Bool {
+        let deployed = changes.filter { $0.code == .version }.flatMap { [$0.previous, $0.value] }
+        guard let place = deployed.firstIndex(where: { Bytes.equal($0, version) }) else { return false }
+        return deployed[..<place].contains { Bytes.equal($0, other) }
     }
 }
 

@@ -148,6 +148,9 @@ extension ClusterState {
     public static let userBoundsSince: UInt32 = 14
     /// A checkpoint can declare that its function must not run twice, and a resume can settle its unknown outcome.
     public static let onceCheckpointsSince: UInt32 = 14
+    /// A worker version brings its own prompt and model, a backtest can have control runs and workers of its own, a
+    /// conversation stays on one side of a canary, and an idle period can be applied to existing conversations.
+    public static let verdictsSince: UInt32 = 14
 
     // MARK: Active features
 
@@ -156,6 +159,7 @@ extension ClusterState {
     public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
     public var keepsUsage: Bool { machineVersion >= Self.usageSince }
     public var supportsConversations: Bool { machineVersion >= Self.conversationsSince }
+    public var supportsVerdicts: Bool { machineVersion >= Self.verdictsSince }
     public var supportsOnceCheckpoints: Bool { machineVersion >= Self.onceCheckpointsSince }
     public var supportsRewrites: Bool { machineVersion >= Self.rewritesSince }
     public var supportsSuspensions: Bool { machineVersion >= Self.suspensionsSince }

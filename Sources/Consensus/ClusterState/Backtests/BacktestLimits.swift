@@ -5,6 +5,8 @@ public enum BacktestLimits {
     public static let kept = 64
     public static let runningPerUser = 4
     public static let runs = 1_000
+    /// The control runs of one task.
+    public static let repeats = 20
     /// The runs of one backtest that are offered at a time, so that it leaves most of a worker's slots free.
     public static let openRuns = 4
     /// How long a run may wait for a worker, how long a worker may have it, and how long its scorer may take.

@@ -36,6 +36,18 @@ extension BacktestRecord {
     }
 }
 
+extension BacktestSpec {
+    /// The prompt and the model under test.
+    public var instructions: Instructions {
+        var instructions = Instructions()
+        instructions.prompt = prompt
+        instructions.model = model
+        instructions.isPromptDefault = isPromptDefault
+        instructions.isModelDefault = isModelDefault
+        return instructions
+    }
+}
+
 extension BacktestRun {
     func isValid(tenant: String, _ limits: Limits) -> Bool {
         TaskKey(tenant: tenant, id: taskID) != nil && step < limits.stepCount

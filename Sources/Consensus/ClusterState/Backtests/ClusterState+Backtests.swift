@@ -16,6 +16,7 @@ extension ClusterState {
             var run = BacktestRun()
             run.taskID = requested.taskID
             run.step = requested.step
+            run.isControl = requested.isControl
             return run
         }
         advance(&backtest)
@@ -29,7 +30,7 @@ extension ClusterState {
             && command.runs.allSatisfy { $0.isValid(tenant: entry.tenant, limits) }
             && identifiers.allSatisfy { $0.utf8.count <= limits.identifierBytes } && spec.grant.isBounded(limits)
             && WorkerVersion.isValidOrEmpty(spec.version) && spec.model.utf8.count <= limits.nameBytes
-            && spec.prompt.utf8.count <= BacktestLimits.promptBytes
+            && spec.prompt.utf8.count <= BacktestLimits.promptBytes && WorkerVersion.isValidOrEmpty(spec.controlVersion)
     }
 
     /// The user with the most finished backtests loses the oldest.
@@ -73,7 +74,7 @@ extension ClusterState {
         replay.job.step = backtest.runs[number].step
         replay.job.queue = spec.queue
         replay.job.agent = spec.agent
-        replay.job.version = spec.version
+        replay.job.version = backtest.runs[number].isControl ? spec.controlVersion : spec.version
         replay.job.user = spec.grant.user
         replay.job.isTurn = spec.isConversation
         replay.job.needsProtocolTwo = true

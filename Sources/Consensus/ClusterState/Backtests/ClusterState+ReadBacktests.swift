@@ -10,6 +10,12 @@ extension ClusterState {
 
     public func backtest(_ id: UInt64) -> BacktestRecord? { tables.backtests[NumberKey(id)] }
 
+    /// Whether the job is a run that repeats its task unchanged, with new model responses.
+    public func isControlRun(_ job: JobRecord) -> Bool {
+        guard job.kindCode == .backtest, let runs = backtest(job.backtest.backtest)?.runs else { return false }
+        return runs.indices.contains(Int(job.backtest.run)) && runs[Int(job.backtest.run)].isControl
+    }
+
     /// Nil before the run's end, after 30 days, and once its task is deleted.
     public func comparison(ofRun number: Int, in backtest: BacktestRecord) -> BacktestComparison? {
         tables.documents[comparisonKey(ofRun: number, in: backtest)].flatMap {

@@ -41,13 +41,12 @@ extension Command.OneOf_Body {
         case .budgetReserved: Version.reservationsSince
         case .queueLimited: Version.teamsSince
         case .streamsWritten: Version.streamsSince
-        case .queueDeployed, .taskMoved, .replayRequested, .replayReported: Version.workerVersionsSince
-        case .backtestRequested, .backtestScored, .backtestEnded: Version.backtestsSince
+        case .queueDeployed, .taskMoved, .replayRequested: Version.workerVersionsSince
+        case .backtestScored, .backtestEnded: Version.backtestsSince
         case .commandsBatched: Version.batchesSince
         case .historiesFolded, .historiesUnfolded: Version.foldingSince
         case .conversationDeleted, .conversationArchiveOpened, .conversationsStored, .conversationLoaded,
-            .conversationRequested, .conversationLossAccepted, .tasksErased, .conversationTokenCreated,
-            .conversationTokensEnded:
+            .conversationLossAccepted, .tasksErased, .conversationTokenCreated, .conversationTokensEnded:
             Version.conversationsSince
 
         case .nodeAvailable(let command): needs(Version.restartIndexSince, if: command.lastSeenIndex > 0)
@@ -125,6 +124,18 @@ extension Command.OneOf_Body {
         case .secretChanged(let command):
             max(Version.inputsSince, needs(Version.teamsSince, if: !command.record.apiKey.isEmpty))
 
+        case .conversationRequested(let command):
+            max(Version.conversationsSince, needs(Version.verdictsSince, if: command.appliesIdlePeriod))
+        case .backtestRequested(let command):
+            max(
+                Version.backtestsSince,
+                needs(Version.verdictsSince, if: command.spec.isPromptDefault || command.spec.isModelDefault),
+                needs(Version.verdictsSince, if: !command.spec.controlVersion.isEmpty),
+                needs(Version.verdictsSince, if: command.runs.contains(where: \.isControl)))
+        case .replayReported(let command):
+            max(
+                Version.workerVersionsSince,
+                needs(Version.verdictsSince, if: !command.backtest.comparison.subject.isEmpty))
         case .jobsClaimed(let command): command.requiredVersion
         case .jobReported(let command):
             max(
@@ -187,6 +198,7 @@ extension JobsClaimed {
             needs(Version.teamsSince, if: hasGrant),
             needs(Version.workerVersionsSince, if: !version.isEmpty || supportsDryReplay),
             needs(Version.backtestsSince, if: supportsBacktests),
+            needs(Version.verdictsSince, if: takesOnlyBacktests),
             needs(Version.batchesSince, if: hasOffer),
             needs(Version.conversationsSince, if: supportsConversations))
     }
@@ -219,6 +231,7 @@ extension AgentSpec {
             needs(Version.journalSince, if: hasDurabilityFields),
             needs(Version.teamsSince, if: !team.isEmpty || isShared),
             needs(Version.backtestsSince, if: recordDays > 0),
+            needs(Version.verdictsSince, if: isPromptDefault || isModelDefault),
             needs(Version.conversationsSince, if: isConversation || idleSeconds > 0))
     }
 

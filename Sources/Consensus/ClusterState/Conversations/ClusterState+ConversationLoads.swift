@@ -31,8 +31,10 @@ extension ClusterState {
             putLoadedTurn(command.turn, of: &conversation)
         }
         conversation.pinnedUntil = position.now.adding(milliseconds: ConversationLimits.pinMilliseconds).microseconds
+        let isLoaded = !awaitsLoad(conversation)
+        if command.appliesIdlePeriod, isLoaded { applyIdlePeriod(to: &conversation) }
         putConversation(conversation)
-        return .done(count: 1)
+        return .done(count: command.appliesIdlePeriod && !isLoaded ? 0 : 1)
     }
 
     mutating func apply(_ command: ConversationLoaded) -> Outcome {

@@ -239,6 +239,7 @@ extension ConversationRecord {
         turnsWithCheckpoints = head.turnsWithCheckpoints.suffix(ConversationLimits.unfinishedTurns)
         historyStart = head.historyStart
         lastReplacingTask = head.lastReplacingTask
+        stateVersion = head.stateVersion
         historyEnd = head.historyEnd
         expiresAt = head.expiresAt
         gaps = head.gaps

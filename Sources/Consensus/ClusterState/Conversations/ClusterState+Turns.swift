@@ -158,9 +158,10 @@ extension ClusterState {
     }
 
     /// The caller completes the task in the same entry.
-    mutating func commitTurn(of key: TaskKey, _ change: ConversationChange) {
+    mutating func commitTurn(of key: TaskKey, _ change: ConversationChange, by version: String) {
         guard var conversation = turn(of: key)?.conversation else { return }
         if change.hasState { conversation.state = keep(change.state) }
+        if change.hasState, supportsVerdicts { conversation.stateVersion = version }
         if change.replacesHistory {
             conversation.clearHistory()
             conversation.lastReplacingTask = key.id
@@ -205,6 +206,16 @@ extension ClusterState {
         let seconds = agent(tenant: conversation.tenant, id: conversation.name.agent)?.record.spec.idleSeconds ?? 0
         conversation.expiresAt =
             seconds == 0 ? 0 : position.now.adding(milliseconds: UInt64(seconds) * 1_000).microseconds
+    }
+
+    /// As if the agent had had its current idle period at the conversation's last activity.
+    func applyIdlePeriod(to conversation: inout ConversationRecord) {
+        restartIdlePeriod(of: &conversation)
+        if conversation.expiresAt != 0, conversation.openTurnCount == 0, !isLost(conversation) {
+            let remaining = conversation.expiresAt.subtractingSaturated(clock.age(of: conversation.updatedWall))
+            conversation.expiresAt = max(1, position.now.microseconds, remaining)
+        }
+        markChanged(&conversation)
     }
 
     private func copyCheckpoints(of key: TaskKey, to turn: inout TurnRecord) {

@@ -115,6 +115,14 @@ public nonisolated struct BacktestSpec: Sendable {
   /// A reader needs control of the tasks of all of them.
   public var owners: [BacktestOwner] = []
 
+  /// The remaining fields are used since 14. These two are as in `AgentSpec`.
+  public var isPromptDefault: Bool = false
+
+  public var isModelDefault: Bool = false
+
+  /// The version for the control runs; empty for any.
+  public var controlVersion: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -269,6 +277,9 @@ public nonisolated struct BacktestRun: Sendable {
   /// A JSON number; empty for none.
   public var score: String = String()
 
+  /// It has the recorded prompt and model, and gets no recorded response, so it shows how much a model varies (since 14).
+  public var isControl: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -362,6 +373,9 @@ public nonisolated struct BacktestComparison: Sendable {
   public var message: String = String()
 
   public var rows: [ComparisonRow] = []
+
+  /// The start of the turn's message, or else the task's title (since 14).
+  public var subject: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -485,7 +499,7 @@ nonisolated extension BacktestOutcomeCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension BacktestSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".BacktestSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}grant\0\u{1}team\0\u{1}agent\0\u{1}queue\0\u{1}version\0\u{1}model\0\u{1}prompt\0\u{1}scorer\0\u{3}budget_micro_usd\0\u{3}is_conversation\0\u{1}owners\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}grant\0\u{1}team\0\u{1}agent\0\u{1}queue\0\u{1}version\0\u{1}model\0\u{1}prompt\0\u{1}scorer\0\u{3}budget_micro_usd\0\u{3}is_conversation\0\u{1}owners\0\u{4}E\u{6}is_prompt_default\0\u{3}is_model_default\0\u{3}control_version\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -504,6 +518,9 @@ nonisolated extension BacktestSpec: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.budgetMicroUsd) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.isConversation) }()
       case 11: try { try decoder.decodeRepeatedMessageField(value: &self.owners) }()
+      case 400: try { try decoder.decodeSingularBoolField(value: &self.isPromptDefault) }()
+      case 401: try { try decoder.decodeSingularBoolField(value: &self.isModelDefault) }()
+      case 402: try { try decoder.decodeSingularStringField(value: &self.controlVersion) }()
       default: break
       }
     }
@@ -547,6 +564,15 @@ nonisolated extension BacktestSpec: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if !self.owners.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.owners, fieldNumber: 11)
     }
+    if self.isPromptDefault != false {
+      try visitor.visitSingularBoolField(value: self.isPromptDefault, fieldNumber: 400)
+    }
+    if self.isModelDefault != false {
+      try visitor.visitSingularBoolField(value: self.isModelDefault, fieldNumber: 401)
+    }
+    if !self.controlVersion.isEmpty {
+      try visitor.visitSingularStringField(value: self.controlVersion, fieldNumber: 402)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -563,6 +589,9 @@ nonisolated extension BacktestSpec: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.budgetMicroUsd != rhs.budgetMicroUsd {return false}
     if lhs.isConversation != rhs.isConversation {return false}
     if lhs.owners != rhs.owners {return false}
+    if lhs.isPromptDefault != rhs.isPromptDefault {return false}
+    if lhs.isModelDefault != rhs.isModelDefault {return false}
+    if lhs.controlVersion != rhs.controlVersion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -786,7 +815,7 @@ nonisolated extension ModelTotals: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension BacktestRun: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".BacktestRun"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}step\0\u{1}replay\0\u{3}outcome_code\0\u{1}before\0\u{1}after\0\u{3}spent_micro_usd\0\u{3}score_micro_usd\0\u{3}score_task_id\0\u{1}score\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}step\0\u{1}replay\0\u{3}outcome_code\0\u{1}before\0\u{1}after\0\u{3}spent_micro_usd\0\u{3}score_micro_usd\0\u{3}score_task_id\0\u{1}score\0\u{4}F\u{6}is_control\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -804,6 +833,7 @@ nonisolated extension BacktestRun: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.scoreMicroUsd) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.scoreTaskID) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.score) }()
+      case 400: try { try decoder.decodeSingularBoolField(value: &self.isControl) }()
       default: break
       }
     }
@@ -844,6 +874,9 @@ nonisolated extension BacktestRun: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.score.isEmpty {
       try visitor.visitSingularStringField(value: self.score, fieldNumber: 10)
     }
+    if self.isControl != false {
+      try visitor.visitSingularBoolField(value: self.isControl, fieldNumber: 400)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -859,6 +892,7 @@ nonisolated extension BacktestRun: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.scoreMicroUsd != rhs.scoreMicroUsd {return false}
     if lhs.scoreTaskID != rhs.scoreTaskID {return false}
     if lhs.score != rhs.score {return false}
+    if lhs.isControl != rhs.isControl {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -967,7 +1001,7 @@ nonisolated extension BacktestReport: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension BacktestComparison: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".BacktestComparison"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkpoint\0\u{1}message\0\u{1}rows\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkpoint\0\u{1}message\0\u{1}rows\0\u{2}M\u{6}subject\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -978,6 +1012,7 @@ nonisolated extension BacktestComparison: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularStringField(value: &self.checkpoint) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.rows) }()
+      case 400: try { try decoder.decodeSingularStringField(value: &self.subject) }()
       default: break
       }
     }
@@ -993,6 +1028,9 @@ nonisolated extension BacktestComparison: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.rows.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.rows, fieldNumber: 3)
     }
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 400)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1001,6 +1039,7 @@ nonisolated extension BacktestComparison: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.checkpoint != rhs.checkpoint {return false}
     if lhs.message != rhs.message {return false}
     if lhs.rows != rhs.rows {return false}
+    if lhs.subject != rhs.subject {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -202,6 +202,10 @@ public nonisolated struct ConversationRequested: Sendable {
 
   public var observedRevision: UInt64 = 0
 
+  /// Gives it its agent's current idle period, counted from its last activity. The outcome counts 0 until it is loaded
+  /// (since 14).
+  public var appliesIdlePeriod: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -639,7 +643,7 @@ nonisolated extension ConversationLoaded: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ConversationRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}turn\0\u{3}observed_revision\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}turn\0\u{3}observed_revision\0\u{4}M\u{6}applies_idle_period\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -650,6 +654,7 @@ nonisolated extension ConversationRequested: SwiftProtobuf.Message, SwiftProtobu
       case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._turn) }()
       case 3: try { try decoder.decodeSingularFixed64Field(value: &self.observedRevision) }()
+      case 400: try { try decoder.decodeSingularBoolField(value: &self.appliesIdlePeriod) }()
       default: break
       }
     }
@@ -669,6 +674,9 @@ nonisolated extension ConversationRequested: SwiftProtobuf.Message, SwiftProtobu
     if self.observedRevision != 0 {
       try visitor.visitSingularFixed64Field(value: self.observedRevision, fieldNumber: 3)
     }
+    if self.appliesIdlePeriod != false {
+      try visitor.visitSingularBoolField(value: self.appliesIdlePeriod, fieldNumber: 400)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -677,6 +685,7 @@ nonisolated extension ConversationRequested: SwiftProtobuf.Message, SwiftProtobu
     if lhs._name != rhs._name {return false}
     if lhs._turn != rhs._turn {return false}
     if lhs.observedRevision != rhs.observedRevision {return false}
+    if lhs.appliesIdlePeriod != rhs.appliesIdlePeriod {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

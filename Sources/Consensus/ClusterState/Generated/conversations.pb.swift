@@ -421,6 +421,12 @@ public nonisolated struct ConversationRecord: @unchecked Sendable {
     set {_uniqueStorage()._lastReplacingTask = newValue}
   }
 
+  /// The worker version of the last turn that has changed the state (since 14).
+  public var stateVersion: String {
+    get {_storage._stateVersion}
+    set {_uniqueStorage()._stateVersion = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -942,7 +948,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0\u{3}recent_messages\0\u{1}tentative\0\u{4}w\u{4}last_replacing_task\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0\u{3}recent_messages\0\u{1}tentative\0\u{4}w\u{4}last_replacing_task\0\u{4}<state_version\0")
 
   fileprivate class _StorageClass {
     var _incarnation: UInt64 = 0
@@ -975,6 +981,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
     var _recentMessages: [RecentMessage] = []
     var _tentative: TentativeLoad? = nil
     var _lastReplacingTask: String = String()
+    var _stateVersion: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1015,6 +1022,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       _recentMessages = source._recentMessages
       _tentative = source._tentative
       _lastReplacingTask = source._lastReplacingTask
+      _stateVersion = source._stateVersion
     }
   }
 
@@ -1063,6 +1071,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         case 28: try { try decoder.decodeRepeatedMessageField(value: &_storage._recentMessages) }()
         case 29: try { try decoder.decodeSingularMessageField(value: &_storage._tentative) }()
         case 340: try { try decoder.decodeSingularStringField(value: &_storage._lastReplacingTask) }()
+        case 400: try { try decoder.decodeSingularStringField(value: &_storage._stateVersion) }()
         default: break
         }
       }
@@ -1165,6 +1174,9 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._lastReplacingTask.isEmpty {
         try visitor.visitSingularStringField(value: _storage._lastReplacingTask, fieldNumber: 340)
       }
+      if !_storage._stateVersion.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stateVersion, fieldNumber: 400)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1205,6 +1217,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._recentMessages != rhs_storage._recentMessages {return false}
         if _storage._tentative != rhs_storage._tentative {return false}
         if _storage._lastReplacingTask != rhs_storage._lastReplacingTask {return false}
+        if _storage._stateVersion != rhs_storage._stateVersion {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1555,6 +1555,9 @@ public nonisolated struct AgentRecord: Sendable {
   /// The newest changes, oldest first (since 13).
   public var changes: [AgentChange] = []
 
+  /// The most recent last (since 14).
+  public var stateConflicts: [StateConflict] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -4114,7 +4117,7 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}revision\0\u{1}version\0\u{3}created_by\0\u{3}created_wall\0\u{3}updated_by\0\u{3}updated_wall\0\u{3}instructions_revision\0\u{2}`\u{5}changes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}revision\0\u{1}version\0\u{3}created_by\0\u{3}created_wall\0\u{3}updated_by\0\u{3}updated_wall\0\u{3}instructions_revision\0\u{2}`\u{5}changes\0\u{4}(state_conflicts\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4131,6 +4134,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.updatedWall) }()
       case 8: try { try decoder.decodeSingularFixed64Field(value: &self.instructionsRevision) }()
       case 360: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
+      case 400: try { try decoder.decodeRepeatedMessageField(value: &self.stateConflicts) }()
       default: break
       }
     }
@@ -4168,6 +4172,9 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.changes.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 360)
     }
+    if !self.stateConflicts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.stateConflicts, fieldNumber: 400)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4182,6 +4189,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.updatedWall != rhs.updatedWall {return false}
     if lhs.instructionsRevision != rhs.instructionsRevision {return false}
     if lhs.changes != rhs.changes {return false}
+    if lhs.stateConflicts != rhs.stateConflicts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

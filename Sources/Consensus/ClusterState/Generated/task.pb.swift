@@ -697,6 +697,17 @@ public nonisolated struct AgentSpec: @unchecked Sendable {
     set {_uniqueStorage()._recordDays = newValue}
   }
 
+  /// The value is no override: a worker with a version uses that of its own code instead (since 14).
+  public var isPromptDefault: Bool {
+    get {_storage._isPromptDefault}
+    set {_uniqueStorage()._isPromptDefault = newValue}
+  }
+
+  public var isModelDefault: Bool {
+    get {_storage._isModelDefault}
+    set {_uniqueStorage()._isModelDefault = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1233,7 +1244,7 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0\u{4}~\u{1}is_conversation\0\u{3}idle_seconds\0\u{4}G\u{3}record_days\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0\u{4}~\u{1}is_conversation\0\u{3}idle_seconds\0\u{4}G\u{3}record_days\0\u{4}<is_prompt_default\0\u{3}is_model_default\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1253,6 +1264,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _isConversation: Bool = false
     var _idleSeconds: UInt32 = 0
     var _recordDays: UInt32 = 0
+    var _isPromptDefault: Bool = false
+    var _isModelDefault: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1280,6 +1293,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _isConversation = source._isConversation
       _idleSeconds = source._idleSeconds
       _recordDays = source._recordDays
+      _isPromptDefault = source._isPromptDefault
+      _isModelDefault = source._isModelDefault
     }
   }
 
@@ -1315,6 +1330,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 140: try { try decoder.decodeSingularBoolField(value: &_storage._isConversation) }()
         case 141: try { try decoder.decodeSingularUInt32Field(value: &_storage._idleSeconds) }()
         case 340: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordDays) }()
+        case 400: try { try decoder.decodeSingularBoolField(value: &_storage._isPromptDefault) }()
+        case 401: try { try decoder.decodeSingularBoolField(value: &_storage._isModelDefault) }()
         default: break
         }
       }
@@ -1374,6 +1391,12 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if _storage._recordDays != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._recordDays, fieldNumber: 340)
       }
+      if _storage._isPromptDefault != false {
+        try visitor.visitSingularBoolField(value: _storage._isPromptDefault, fieldNumber: 400)
+      }
+      if _storage._isModelDefault != false {
+        try visitor.visitSingularBoolField(value: _storage._isModelDefault, fieldNumber: 401)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1401,6 +1424,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._isConversation != rhs_storage._isConversation {return false}
         if _storage._idleSeconds != rhs_storage._idleSeconds {return false}
         if _storage._recordDays != rhs_storage._recordDays {return false}
+        if _storage._isPromptDefault != rhs_storage._isPromptDefault {return false}
+        if _storage._isModelDefault != rhs_storage._isModelDefault {return false}
         return true
       }
       if !storagesAreEqual {return false}

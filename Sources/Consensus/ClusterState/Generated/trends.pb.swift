@@ -104,6 +104,25 @@ public nonisolated struct AgentChange: Sendable {
   public init() {}
 }
 
+/// The failed turns of one worker version that had read a conversation's state from another (since 14).
+public nonisolated struct StateConflict: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var reader: String = String()
+
+  public var writer: String = String()
+
+  public var failures: UInt64 = 0
+
+  public var lastWall: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "amas.state.v1"
@@ -204,6 +223,52 @@ nonisolated extension AgentChange: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.previous != rhs.previous {return false}
     if lhs.percent != rhs.percent {return false}
     if lhs.changedWall != rhs.changedWall {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension StateConflict: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".StateConflict"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reader\0\u{1}writer\0\u{1}failures\0\u{3}last_wall\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.reader) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.writer) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.failures) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.lastWall) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.reader.isEmpty {
+      try visitor.visitSingularStringField(value: self.reader, fieldNumber: 1)
+    }
+    if !self.writer.isEmpty {
+      try visitor.visitSingularStringField(value: self.writer, fieldNumber: 2)
+    }
+    if self.failures != 0 {
+      try visitor.visitSingularUInt64Field(value: self.failures, fieldNumber: 3)
+    }
+    if self.lastWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastWall, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: StateConflict, rhs: StateConflict) -> Bool {
+    if lhs.reader != rhs.reader {return false}
+    if lhs.writer != rhs.writer {return false}
+    if lhs.failures != rhs.failures {return false}
+    if lhs.lastWall != rhs.lastWall {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -113,6 +113,11 @@ public nonisolated struct Instructions: Sendable {
 
   public var model: String = String()
 
+  /// As in `AgentSpec` (since 14).
+  public var isPromptDefault: Bool = false
+
+  public var isModelDefault: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -363,7 +368,7 @@ nonisolated extension StepBinding: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension Instructions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Instructions"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prompt\0\u{1}model\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prompt\0\u{1}model\0\u{4}N\u{6}is_prompt_default\0\u{3}is_model_default\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -373,6 +378,8 @@ nonisolated extension Instructions: SwiftProtobuf.Message, SwiftProtobuf._Messag
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.prompt) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.model) }()
+      case 400: try { try decoder.decodeSingularBoolField(value: &self.isPromptDefault) }()
+      case 401: try { try decoder.decodeSingularBoolField(value: &self.isModelDefault) }()
       default: break
       }
     }
@@ -385,6 +392,12 @@ nonisolated extension Instructions: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if !self.model.isEmpty {
       try visitor.visitSingularStringField(value: self.model, fieldNumber: 2)
     }
+    if self.isPromptDefault != false {
+      try visitor.visitSingularBoolField(value: self.isPromptDefault, fieldNumber: 400)
+    }
+    if self.isModelDefault != false {
+      try visitor.visitSingularBoolField(value: self.isModelDefault, fieldNumber: 401)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -392,6 +405,8 @@ nonisolated extension Instructions: SwiftProtobuf.Message, SwiftProtobuf._Messag
   public static func areEqual(lhs: Instructions, rhs: Instructions) -> Bool {
     if lhs.prompt != rhs.prompt {return false}
     if lhs.model != rhs.model {return false}
+    if lhs.isPromptDefault != rhs.isPromptDefault {return false}
+    if lhs.isModelDefault != rhs.isModelDefault {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

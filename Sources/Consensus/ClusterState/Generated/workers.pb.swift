@@ -599,60 +599,95 @@ public nonisolated struct BudgetReserved: Sendable {
 }
 
 /// Leases the first jobs of the queues, one for each digest. The outcome counts them.
-public nonisolated struct JobsClaimed: Sendable {
+public nonisolated struct JobsClaimed: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var queues: [String] = []
+  public var queues: [String] {
+    get {_storage._queues}
+    set {_uniqueStorage()._queues = newValue}
+  }
 
-  public var worker: String = String()
+  public var worker: String {
+    get {_storage._worker}
+    set {_uniqueStorage()._worker = newValue}
+  }
 
-  public var timeoutMilliseconds: UInt32 = 0
+  public var timeoutMilliseconds: UInt32 {
+    get {_storage._timeoutMilliseconds}
+    set {_uniqueStorage()._timeoutMilliseconds = newValue}
+  }
 
-  public var leaseSha256: [Data] = []
+  public var leaseSha256: [Data] {
+    get {_storage._leaseSha256}
+    set {_uniqueStorage()._leaseSha256 = newValue}
+  }
 
   /// The agents that the worker has; empty for all (since 12).
-  public var agents: [String] = []
+  public var agents: [String] {
+    get {_storage._agents}
+    set {_uniqueStorage()._agents = newValue}
+  }
 
   /// (since 12)
-  public var isProtocolTwo: Bool = false
+  public var isProtocolTwo: Bool {
+    get {_storage._isProtocolTwo}
+    set {_uniqueStorage()._isProtocolTwo = newValue}
+  }
 
   /// The worker's user and key (since 12).
   public var grant: Grant {
-    get {_grant ?? Grant()}
-    set {_grant = newValue}
+    get {_storage._grant ?? Grant()}
+    set {_uniqueStorage()._grant = newValue}
   }
   /// Returns true if `grant` has been explicitly set.
-  public var hasGrant: Bool {self._grant != nil}
+  public var hasGrant: Bool {_storage._grant != nil}
   /// Clears the value of `grant`. Subsequent reads from it will return its default value.
-  public mutating func clearGrant() {self._grant = nil}
+  public mutating func clearGrant() {_uniqueStorage()._grant = nil}
 
   /// The remaining fields are used since 13.
-  public var version: String = String()
+  public var version: String {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
 
-  public var supportsDryReplay: Bool = false
+  public var supportsDryReplay: Bool {
+    get {_storage._supportsDryReplay}
+    set {_uniqueStorage()._supportsDryReplay = newValue}
+  }
 
-  public var supportsConversations: Bool = false
+  public var supportsConversations: Bool {
+    get {_storage._supportsConversations}
+    set {_uniqueStorage()._supportsConversations = newValue}
+  }
 
   /// Set if other nodes may propose this claim's first digest too.
   public var offer: ClaimOffer {
-    get {_offer ?? ClaimOffer()}
-    set {_offer = newValue}
+    get {_storage._offer ?? ClaimOffer()}
+    set {_uniqueStorage()._offer = newValue}
   }
   /// Returns true if `offer` has been explicitly set.
-  public var hasOffer: Bool {self._offer != nil}
+  public var hasOffer: Bool {_storage._offer != nil}
   /// Clears the value of `offer`. Subsequent reads from it will return its default value.
-  public mutating func clearOffer() {self._offer = nil}
+  public mutating func clearOffer() {_uniqueStorage()._offer = nil}
 
-  public var supportsBacktests: Bool = false
+  public var supportsBacktests: Bool {
+    get {_storage._supportsBacktests}
+    set {_uniqueStorage()._supportsBacktests = newValue}
+  }
+
+  /// (since 14)
+  public var takesOnlyBacktests: Bool {
+    get {_storage._takesOnlyBacktests}
+    set {_uniqueStorage()._takesOnlyBacktests = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _grant: Grant? = nil
-  fileprivate var _offer: ClaimOffer? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Identifies a claim that waits on a node (since 13).
@@ -674,36 +709,30 @@ public nonisolated struct ClaimOffer: Sendable {
 }
 
 /// Announces a waiting claim to all nodes. It is not part of the log.
-public nonisolated struct ClaimNotice: @unchecked Sendable {
+public nonisolated struct ClaimNotice: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var tenant: String {
-    get {_storage._tenant}
-    set {_uniqueStorage()._tenant = newValue}
-  }
+  public var tenant: String = String()
 
   public var claim: JobsClaimed {
-    get {_storage._claim ?? JobsClaimed()}
-    set {_uniqueStorage()._claim = newValue}
+    get {_claim ?? JobsClaimed()}
+    set {_claim = newValue}
   }
   /// Returns true if `claim` has been explicitly set.
-  public var hasClaim: Bool {_storage._claim != nil}
+  public var hasClaim: Bool {self._claim != nil}
   /// Clears the value of `claim`. Subsequent reads from it will return its default value.
-  public mutating func clearClaim() {_uniqueStorage()._claim = nil}
+  public mutating func clearClaim() {self._claim = nil}
 
   /// How long it may be proposed; 0 withdraws it.
-  public var milliseconds: UInt32 {
-    get {_storage._milliseconds}
-    set {_uniqueStorage()._milliseconds = newValue}
-  }
+  public var milliseconds: UInt32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _claim: JobsClaimed? = nil
 }
 
 /// The leader has had no heartbeat for these leases. Refused if the proposer's term is not the current one.
@@ -1862,89 +1891,154 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobsClaimed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}C\u{2}supports_conversations\0\u{2}L\u{2}offer\0\u{4}<supports_backtests\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0\u{1}version\0\u{3}supports_dry_replay\0\u{4}C\u{2}supports_conversations\0\u{2}L\u{2}offer\0\u{4}<supports_backtests\0\u{4}<takes_only_backtests\0")
+
+  fileprivate class _StorageClass {
+    var _queues: [String] = []
+    var _worker: String = String()
+    var _timeoutMilliseconds: UInt32 = 0
+    var _leaseSha256: [Data] = []
+    var _agents: [String] = []
+    var _isProtocolTwo: Bool = false
+    var _grant: Grant? = nil
+    var _version: String = String()
+    var _supportsDryReplay: Bool = false
+    var _supportsConversations: Bool = false
+    var _offer: ClaimOffer? = nil
+    var _supportsBacktests: Bool = false
+    var _takesOnlyBacktests: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _queues = source._queues
+      _worker = source._worker
+      _timeoutMilliseconds = source._timeoutMilliseconds
+      _leaseSha256 = source._leaseSha256
+      _agents = source._agents
+      _isProtocolTwo = source._isProtocolTwo
+      _grant = source._grant
+      _version = source._version
+      _supportsDryReplay = source._supportsDryReplay
+      _supportsConversations = source._supportsConversations
+      _offer = source._offer
+      _supportsBacktests = source._supportsBacktests
+      _takesOnlyBacktests = source._takesOnlyBacktests
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedStringField(value: &self.queues) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.worker) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.timeoutMilliseconds) }()
-      case 4: try { try decoder.decodeRepeatedBytesField(value: &self.leaseSha256) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.agents) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.isProtocolTwo) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.version) }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.supportsDryReplay) }()
-      case 140: try { try decoder.decodeSingularBoolField(value: &self.supportsConversations) }()
-      case 280: try { try decoder.decodeSingularMessageField(value: &self._offer) }()
-      case 340: try { try decoder.decodeSingularBoolField(value: &self.supportsBacktests) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedStringField(value: &_storage._queues) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._worker) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._timeoutMilliseconds) }()
+        case 4: try { try decoder.decodeRepeatedBytesField(value: &_storage._leaseSha256) }()
+        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._agents) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._isProtocolTwo) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._grant) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._supportsDryReplay) }()
+        case 140: try { try decoder.decodeSingularBoolField(value: &_storage._supportsConversations) }()
+        case 280: try { try decoder.decodeSingularMessageField(value: &_storage._offer) }()
+        case 340: try { try decoder.decodeSingularBoolField(value: &_storage._supportsBacktests) }()
+        case 400: try { try decoder.decodeSingularBoolField(value: &_storage._takesOnlyBacktests) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.queues.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.queues, fieldNumber: 1)
-    }
-    if !self.worker.isEmpty {
-      try visitor.visitSingularStringField(value: self.worker, fieldNumber: 2)
-    }
-    if self.timeoutMilliseconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.timeoutMilliseconds, fieldNumber: 3)
-    }
-    if !self.leaseSha256.isEmpty {
-      try visitor.visitRepeatedBytesField(value: self.leaseSha256, fieldNumber: 4)
-    }
-    if !self.agents.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.agents, fieldNumber: 5)
-    }
-    if self.isProtocolTwo != false {
-      try visitor.visitSingularBoolField(value: self.isProtocolTwo, fieldNumber: 6)
-    }
-    try { if let v = self._grant {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    if !self.version.isEmpty {
-      try visitor.visitSingularStringField(value: self.version, fieldNumber: 8)
-    }
-    if self.supportsDryReplay != false {
-      try visitor.visitSingularBoolField(value: self.supportsDryReplay, fieldNumber: 9)
-    }
-    if self.supportsConversations != false {
-      try visitor.visitSingularBoolField(value: self.supportsConversations, fieldNumber: 140)
-    }
-    try { if let v = self._offer {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
-    } }()
-    if self.supportsBacktests != false {
-      try visitor.visitSingularBoolField(value: self.supportsBacktests, fieldNumber: 340)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._queues.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._queues, fieldNumber: 1)
+      }
+      if !_storage._worker.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._worker, fieldNumber: 2)
+      }
+      if _storage._timeoutMilliseconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._timeoutMilliseconds, fieldNumber: 3)
+      }
+      if !_storage._leaseSha256.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._leaseSha256, fieldNumber: 4)
+      }
+      if !_storage._agents.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._agents, fieldNumber: 5)
+      }
+      if _storage._isProtocolTwo != false {
+        try visitor.visitSingularBoolField(value: _storage._isProtocolTwo, fieldNumber: 6)
+      }
+      try { if let v = _storage._grant {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      if !_storage._version.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 8)
+      }
+      if _storage._supportsDryReplay != false {
+        try visitor.visitSingularBoolField(value: _storage._supportsDryReplay, fieldNumber: 9)
+      }
+      if _storage._supportsConversations != false {
+        try visitor.visitSingularBoolField(value: _storage._supportsConversations, fieldNumber: 140)
+      }
+      try { if let v = _storage._offer {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 280)
+      } }()
+      if _storage._supportsBacktests != false {
+        try visitor.visitSingularBoolField(value: _storage._supportsBacktests, fieldNumber: 340)
+      }
+      if _storage._takesOnlyBacktests != false {
+        try visitor.visitSingularBoolField(value: _storage._takesOnlyBacktests, fieldNumber: 400)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: JobsClaimed, rhs: JobsClaimed) -> Bool {
-    if lhs.queues != rhs.queues {return false}
-    if lhs.worker != rhs.worker {return false}
-    if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
-    if lhs.leaseSha256 != rhs.leaseSha256 {return false}
-    if lhs.agents != rhs.agents {return false}
-    if lhs.isProtocolTwo != rhs.isProtocolTwo {return false}
-    if lhs._grant != rhs._grant {return false}
-    if lhs.version != rhs.version {return false}
-    if lhs.supportsDryReplay != rhs.supportsDryReplay {return false}
-    if lhs.supportsConversations != rhs.supportsConversations {return false}
-    if lhs._offer != rhs._offer {return false}
-    if lhs.supportsBacktests != rhs.supportsBacktests {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._queues != rhs_storage._queues {return false}
+        if _storage._worker != rhs_storage._worker {return false}
+        if _storage._timeoutMilliseconds != rhs_storage._timeoutMilliseconds {return false}
+        if _storage._leaseSha256 != rhs_storage._leaseSha256 {return false}
+        if _storage._agents != rhs_storage._agents {return false}
+        if _storage._isProtocolTwo != rhs_storage._isProtocolTwo {return false}
+        if _storage._grant != rhs_storage._grant {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._supportsDryReplay != rhs_storage._supportsDryReplay {return false}
+        if _storage._supportsConversations != rhs_storage._supportsConversations {return false}
+        if _storage._offer != rhs_storage._offer {return false}
+        if _storage._supportsBacktests != rhs_storage._supportsBacktests {return false}
+        if _storage._takesOnlyBacktests != rhs_storage._takesOnlyBacktests {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1995,82 +2089,42 @@ nonisolated extension ClaimNotice: SwiftProtobuf.Message, SwiftProtobuf._Message
   public static let protoMessageName: String = _protobuf_package + ".ClaimNotice"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{1}claim\0\u{1}milliseconds\0")
 
-  fileprivate class _StorageClass {
-    var _tenant: String = String()
-    var _claim: JobsClaimed? = nil
-    var _milliseconds: UInt32 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _tenant = source._tenant
-      _claim = source._claim
-      _milliseconds = source._milliseconds
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._claim) }()
-        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._milliseconds) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._claim) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.milliseconds) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._tenant.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 1)
-      }
-      try { if let v = _storage._claim {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      if _storage._milliseconds != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._milliseconds, fieldNumber: 3)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 1)
+    }
+    try { if let v = self._claim {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.milliseconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.milliseconds, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: ClaimNotice, rhs: ClaimNotice) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._tenant != rhs_storage._tenant {return false}
-        if _storage._claim != rhs_storage._claim {return false}
-        if _storage._milliseconds != rhs_storage._milliseconds {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs._claim != rhs._claim {return false}
+    if lhs.milliseconds != rhs.milliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

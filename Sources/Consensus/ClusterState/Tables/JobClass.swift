@@ -62,6 +62,7 @@ public struct JobFilter: Sendable {
     private let isProtocolTwo: Bool
     private let supportsDryReplay: Bool
     private let supportsBacktests: Bool
+    private let takesOnlyBacktests: Bool
     private let supportsConversations: Bool
     let version: String
 
@@ -70,6 +71,7 @@ public struct JobFilter: Sendable {
         isProtocolTwo = claim.isProtocolTwo
         supportsDryReplay = claim.supportsDryReplay
         supportsBacktests = claim.supportsBacktests
+        takesOnlyBacktests = claim.takesOnlyBacktests
         supportsConversations = claim.supportsConversations
         version = claim.version
     }
@@ -78,6 +80,7 @@ public struct JobFilter: Sendable {
     public func accepts(_ jobClass: JobClass, in state: ClusterState) -> Bool {
         guard supportsDryReplay || jobClass.kind != .dryReplay else { return false }
         guard supportsBacktests || jobClass.kind != .backtest else { return false }
+        guard !takesOnlyBacktests || jobClass.kind == .backtest else { return false }
         guard supportsConversations || !jobClass.isTurn else { return false }
         let required = state.requiredVersion(of: jobClass)
         guard required.isEmpty || Bytes.equal(required, version) else { return false }

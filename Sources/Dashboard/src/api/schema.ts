@@ -58,6 +58,7 @@ export interface Schemas {
     "name": string;
     "needs_any_of"?: Array<string>;
     "needs_one_of"?: Array<string>;
+    "overrides"?: Array<string>;
     "parameters"?: Array<{
       "description": string;
       "name": string;
@@ -90,6 +91,7 @@ export interface Schemas {
     "max_turns"?: number;
     "model"?: string;
     "name"?: string;
+    "overrides"?: Array<"prompt" | "model">;
     "prompt"?: string;
     "queue"?: string | null;
     "record_days"?: number;
@@ -172,6 +174,13 @@ export interface Schemas {
       "totals": Schemas["TrendTotals"];
     }>;
     "split": "version" | "model" | "prompt" | null;
+    "state_conflicts": Array<{
+      "counted_for": string;
+      "failures": number;
+      "last_at": string;
+      "version": string;
+      "written_by": string;
+    }>;
     "to": string;
     "totals": Schemas["TrendTotals"];
   };
@@ -219,6 +228,41 @@ export interface Schemas {
     "backtest_id": string;
     "budget_usd": number;
     "completed_at": string | null;
+    "control": {
+      "finished": number;
+      "outcomes": {
+        "different": number;
+        "diverged": number;
+        "failed": number;
+        "hidden": number;
+        "same": number;
+      };
+      "total": number;
+      "version": string | null;
+    } | null;
+    "control_runs": Array<{
+      "after": {
+        "cost_usd": number;
+        "model_seconds": number;
+        "tokens": number;
+      };
+      "before": {
+        "cost_usd": number;
+        "model_seconds": number;
+        "tokens": number;
+      };
+      "first_difference": {
+        "checkpoint": string | null;
+        "message": string;
+      } | null;
+      "number": number;
+      "outcome": "same" | "different" | "diverged" | "hidden" | "failed" | null;
+      "score": number | null;
+      "score_task_id": string | null;
+      "spent_usd": number;
+      "subject": string | null;
+      "task_id": string;
+    }>;
     "created_at": string;
     "created_by": string;
     "finished": number;
@@ -230,6 +274,7 @@ export interface Schemas {
       "hidden": number;
       "same": number;
     };
+    "overrides": Array<string>;
     "prompt": string;
     "runs": Array<{
       "after": {
@@ -251,6 +296,7 @@ export interface Schemas {
       "score": number | null;
       "score_task_id": string | null;
       "spent_usd": number;
+      "subject": string | null;
       "task_id": string;
     }>;
     "scorer": string | null;
@@ -270,6 +316,7 @@ export interface Schemas {
       "before": string | null;
       "name": string;
     }>;
+    "subject": string | null;
     "task_id": string;
   };
   "BacktestList": {
@@ -278,6 +325,18 @@ export interface Schemas {
       "backtest_id": string;
       "budget_usd": number;
       "completed_at": string | null;
+      "control": {
+        "finished": number;
+        "outcomes": {
+          "different": number;
+          "diverged": number;
+          "failed": number;
+          "hidden": number;
+          "same": number;
+        };
+        "total": number;
+        "version": string | null;
+      } | null;
       "created_at": string;
       "created_by": string;
       "finished": number;
@@ -289,6 +348,7 @@ export interface Schemas {
         "hidden": number;
         "same": number;
       };
+      "overrides": Array<string>;
       "scorer": string | null;
       "spent_usd": number;
       "status": "running" | "completed" | "cancelled";
@@ -302,6 +362,7 @@ export interface Schemas {
     "limit"?: number;
     "model"?: string;
     "prompt"?: string;
+    "repeat"?: number;
     "scorer"?: string;
     "since"?: string;
     "task_ids"?: Array<string>;
@@ -1062,6 +1123,7 @@ export interface Schemas {
     "backtest"?: {
       "backtest_id": string;
       "model_checkpoints": Array<string>;
+      "recorded_version": string | null;
     };
     "budget_left_usd": number | null;
     "cancel_grace_seconds": number;
@@ -1086,6 +1148,7 @@ export interface Schemas {
     "lease": string;
     "lease_seconds": number;
     "model": string;
+    "overrides": Array<string>;
     "parameters": Record<string, unknown>;
     "parent_id": string | null;
     "prompt": string;
@@ -1396,6 +1459,7 @@ export interface Schemas {
     "max_turns"?: number;
     "model"?: string;
     "name": string;
+    "overrides"?: Array<"prompt" | "model">;
     "prompt"?: string;
     "queue"?: string | null;
     "record_days"?: number;
@@ -2055,6 +2119,7 @@ export interface Schemas {
   "ScoredTaskList": {
     "next_cursor": string | null;
     "tasks": Array<{
+      "message": unknown;
       "scores": Array<Schemas["Score"]>;
       "task": Schemas["Task"];
     }>;
@@ -2330,6 +2395,11 @@ export interface Schemas {
         "value"?: unknown;
         "value_bytes"?: number;
       }>;
+      "conversation": {
+        "history": Array<unknown>;
+        "public": boolean;
+        "start": unknown;
+      } | null;
       "job": {
         "agent": string;
         "approvals": Record<string, {
@@ -2355,6 +2425,7 @@ export interface Schemas {
         "inputs": Record<string, unknown>;
         "lease_seconds": number;
         "model": string;
+        "overrides": Array<string>;
         "parameters": Record<string, unknown>;
         "parent_id": string | null;
         "prompt": string;
@@ -2711,6 +2782,7 @@ export interface Schemas {
     "features"?: Array<string>;
     "lease_seconds"?: number;
     "max"?: number;
+    "only_backtests"?: boolean;
     "protocol"?: number;
     "queues": Array<string>;
     "version"?: string;
@@ -4154,6 +4226,19 @@ export interface Operations {
     "response": Schemas["ProviderCheck"];
   };
   "POST /api/v1/agents/{agent_id}/conversations/{key}/accept-loss": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+    };
+    "response": null;
+  };
+  "POST /api/v1/agents/{agent_id}/conversations/{key}/apply-idle-seconds": {
     "options": {
       "path": {
         "agent_id": string | number;

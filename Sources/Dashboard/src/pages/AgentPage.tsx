@@ -105,6 +105,9 @@ function Details({ agent }: { agent: Agent }): ReactElement {
             "Records for backtests": !!agent.record_days && `Kept for ${plural(agent.record_days, "day")}`,
             Model: agent.model,
             Prompt: agent.prompt && <pre>{agent.prompt}</pre>,
+            Overrides:
+              !!agent.overrides?.length &&
+              `Workers use this ${agent.overrides.join(" and ")}, even if the code of their version has its own.`,
             Changed: agent.updated_at && (
               <>
                 <Time value={agent.updated_at} /> by {agent.updated_by} (version {agent.version})

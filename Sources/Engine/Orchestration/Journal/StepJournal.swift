@@ -109,6 +109,18 @@ public struct StepJournal: Sendable {
         recorder.record(entry, of: task, owner: owner, logLines: 1)
     }
 
+    /// A log line of the cluster about this attempt.
+    package func warn(_ message: String) {
+        var line = LogLine()
+        // Workers number their lines from 1, and stay far below these.
+        line.number = UInt64.random(in: UInt64(UInt32.max)...UInt64.max)
+        line.time = recorder.clock()
+        line.level = "WARNING"
+        line.logger = "amas.gateway"
+        line.message = message
+        record(line)
+    }
+
     package func record(traceback: String, ofAttemptClaimedAt wall: UInt64) {
         let position = StateJournal.position(ofAttempt: attempt, step: step, claimedWall: wall).supplement
         let text = policy.redacted(traceback, cutTo: Self.textBytes)

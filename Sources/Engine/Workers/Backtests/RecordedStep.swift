@@ -11,6 +11,7 @@ package struct RecordedStep: Sendable {
     package static let resultPrefix = "(model) result "
     /// No response has this sequence. A run takes it when one of its model calls fails.
     static let failedCall = UInt64.max
+    private static let digestDigits = 10
 
     /// It has only this task.
     package let state: ClusterState
@@ -64,6 +65,28 @@ package struct RecordedStep: Sendable {
             )
         }
         return responsesByRequest[Self.requestDigest(in: identity.request), default: []].sorted { rank($0) < rank($1) }
+    }
+
+    /// The worker version that has completed it; empty for none.
+    package var version: String { task.record.binding(ofStep: step)?.version ?? "" }
+
+    var instructions: Instructions { state.instructions(ofStep: step, of: task) ?? Instructions() }
+
+    package func instructions(forRun job: JobRecord, of backtest: BacktestRecord) -> Instructions {
+        backtest.runs[Int(job.backtest.run)].isControl ? instructions : backtest.spec.instructions
+    }
+
+    /// What a reader sees instead of a call's name, in which an adapter has put the digests of generated IDs.
+    func label(of name: String, recordedAs recorded: String? = nil) -> String {
+        if let subject = checkpoint(named: recorded ?? name)?.subject, !subject.isEmpty {
+            return "approval: \(subject)"
+        }
+        func isDigest(_ word: Substring) -> Bool { word.count >= Self.digestDigits && word.allSatisfy(\.isHexDigit) }
+        let parts = name.split(separator: "/", omittingEmptySubsequences: false).map { part in
+            let words = part.split(separator: " ", omittingEmptySubsequences: false)
+            return (words.prefix(1) + words.dropFirst().filter { !isDigest($0) }).joined(separator: " ")
+        }
+        return parts.joined(separator: "/")
     }
 
     package var modelCheckpoints: [String] { callers.subtracting([""]).sorted() }

@@ -8,41 +8,6 @@ package import Storage
 import SwiftProtobuf
 import TextEncoding
 
-/// What a worker reports about the run of a backtest.
-package struct RunReport: Sendable {
-    /// A call that has not simply got its record.
-    package struct Call: Sendable {
-        let name: String
-        let recorded: String?
-        let before: JSONValue?
-        let after: JSONValue?
-
-        package init(name: String, recorded: String?, before: JSONValue?, after: JSONValue?) {
-            self.name = name
-            self.recorded = recorded
-            self.before = before
-            self.after = after
-        }
-    }
-
-    package var outcome = ReplayOutcomeCode.failed
-    package var message = ""
-    package var calls: [Call] = []
-    package var hidden: [String] = []
-    /// The reused checkpoints that may have called a provider without the gateway.
-    package var untested: [String] = []
-    package var skipped: [String] = []
-    /// Two effects in the order of the run, which is not that of the record.
-    package var swapped: (first: String, second: String)?
-    /// The worker has seen that its code is not the recorded code, although the version may be the same.
-    package var hasNewCode = false
-    /// Nil unless the agent has returned.
-    package var result: WorkerResult?
-    package var change: ConversationChange?
-
-    package init() {}
-}
-
 /// Compares the run of a backtest with its record.
 package struct RunComparison: Sendable {
     private struct Pair {
@@ -56,6 +21,7 @@ package struct RunComparison: Sendable {
     private static let rowsWithRecords = 40
     private static let longestText = 16 << 10
     private static let shortestText = 128
+    private static let subjectBytes = 300
 
     /// The recorded result and the new one, both redacted.
     package let before: JSONValue
@@ -65,7 +31,11 @@ package struct RunComparison: Sendable {
     private let replay: ReplayRecord
     private let backtest: BacktestRecord
     private let hasNewInstructions: Bool
+    /// An equal text may then replace another one of the version's code.
+    private let hasNewOverrides: Bool
     private let hasNewVersion: Bool
+    /// What a reader recognises the task by.
+    private let subject: JSONValue
     private var calls: [Pair] = []
     /// What the step has produced besides its result, where that differs.
     private var changedOutputs: [Pair] = []
@@ -81,11 +51,15 @@ package struct RunComparison: Sendable {
         self.record = record
         self.replay = replay
         self.backtest = backtest
-        let old = record.state.instructions(ofStep: record.step, of: record.task) ?? Instructions()
-        let models = [old.model, backtest.spec.model].map { $0.isEmpty ? "auto" : $0 }
-        hasNewInstructions = old.prompt != backtest.spec.prompt || models[0] != models[1]
-        let recordedVersion = record.task.record.binding(ofStep: record.step)?.version
-        hasNewVersion = run.hasNewCode || recordedVersion != replay.job.lease.version
+        let old = record.instructions
+        let new = record.instructions(forRun: replay.job, of: backtest)
+        let models = [old.model, new.model].map { $0.isEmpty ? "auto" : $0 }
+        hasNewOverrides = !replay.job.lease.version.isEmpty && old.overrides != new.overrides
+        hasNewInstructions = old.prompt != new.prompt || models[0] != models[1]
+        hasNewVersion = run.hasNewCode || record.version != replay.job.lease.version
+        let turn = try await record.turn(reading: values)
+        let message = turn.flatMap { JSONValue.read([UInt8]($0.start))?["message"] }
+        subject = message ?? .string(record.task.spec.title)
         let stored = try await record.state.load(record.row.result)
         let document = JSONValue.read(stored)
         if let file = AgentResult.DataFile(inResult: stored) {
@@ -97,11 +71,14 @@ package struct RunComparison: Sendable {
         try await pairCalls(values)
         guard let result = run.result else { return }
         compare(result, with: document)
-        if let turn = try await record.turn(reading: values) { try compare(turn) }
+        if let turn { try compare(turn) }
+        if case .different(let before, let after) = run.stream {
+            changedOutputs.append(Pair(name: "stream", before: .string(before), after: .string(after)))
+        }
         differsUnredacted = try await record.unredactedDigest(reading: values) != result.unredacted?.digest
     }
 
-    private var hasChanged: Bool { hasNewInstructions || hasNewVersion || replay.madePaidCalls }
+    private var hasChanged: Bool { hasNewInstructions || hasNewOverrides || hasNewVersion || replay.madePaidCalls }
     /// Without a version, new code looks like the recorded code.
     private var mayHaveChanged: Bool { hasChanged || replay.job.lease.version.isEmpty }
     private var resultDiffers: Bool { after?.isIdentical(to: before) != true }
@@ -120,10 +97,12 @@ package struct RunComparison: Sendable {
                     ? .string("(\(row.details.file.length) bytes)")
                     : JSONValue.read(try await record.state.content(of: row, in: record.task.key, reading: values))
             }
-            calls.append(Pair(name: call.name, before: old, after: call.after))
+            calls.append(
+                Pair(name: record.label(of: call.name, recordedAs: call.recorded), before: old, after: call.after))
         }
         guard let (first, second) = swapped else { return }
-        calls.append(Pair(name: "order", before: "\(second), \(first)", after: "\(first), \(second)"))
+        let labels = [first, second].map { record.label(of: $0) }
+        calls.append(Pair(name: "order", before: "\(labels[1]), \(labels[0])", after: "\(labels[0]), \(labels[1])"))
     }
 
     private mutating func compare(_ result: WorkerResult, with document: JSONValue?) {
@@ -166,11 +145,12 @@ package struct RunComparison: Sendable {
 
     // MARK: The outcome
 
-    package func report(redacting policy: JournalPolicy) -> BacktestReport {
+    package func report(redacting policy: JournalPolicy, hasSubject: Bool) -> BacktestReport {
         var report = BacktestReport()
         let verdict = verdict()
         report.outcomeCode = verdict.outcome
-        report.comparison = comparison(verdict.outcome, saying: verdict.message, policy)
+        report.comparison = comparison(
+            verdict.outcome, saying: verdict.message + caveat(for: verdict.outcome), policy, hasSubject: hasSubject)
         let taken = Set(replay.taken.map(\.sequence))
         for response in record.responses {
             let call = response.record.details.modelCall
@@ -194,27 +174,40 @@ package struct RunComparison: Sendable {
             return (.failed, "a model call has failed, and the agent went on; check the model's name and the providers")
         }
         guard run.outcome == .matches else { return (run.outcome == .diverged ? .diverged : .failed, run.message) }
-        if let name = run.skipped.first { return (.different, "the run has not called \"\(name)\"") }
+        if let name = run.skipped.first { return (.different, "the run has not called \(quoted(name))") }
         if let (first, second) = swapped {
-            return (.different, "the order differs: the run has called \"\(first)\" before \"\(second)\"")
+            return (.different, "the order differs: the run has called \(quoted(first)) before \(quoted(second))")
         }
         if resultDiffers { return (.different, "the result differs") }
         if let output = changedOutputs.first { return (.different, "the \(output.name) differs") }
         if differsUnredacted { return (.different, "the result differs only in redacted text") }
+        // Unchanged code may pass a time or a random ID, which is a reason for the key.
+        if let name = run.changed.first, hasChanged { return (.different, "\(quoted(name)) would get other arguments") }
         return hidingReason().map { (.hidden, $0) } ?? (.same, "")
+    }
+
+    private func quoted(_ name: String) -> String { "\"\(record.label(of: name))\"" }
+
+    private func caveat(for outcome: BacktestOutcomeCode) -> String {
+        guard outcome == .different || outcome == .diverged, let name = run.varied.first else { return "" }
+        return "; \(quoted(name)) has returned another value, and the cause may be its code or the outside world"
     }
 
     /// Why an equal result does not show that the change is harmless.
     private func hidingReason() -> String? {
         if let name = run.hidden.first, hasChanged {
-            let cause = "\"\(name)\" had called a model and is not read-only, so its record was used"
+            let cause = "\(quoted(name)) had called a model and is not read-only, so its record was used"
             return run.message.isEmpty ? cause : run.message
         }
         if let name = run.untested.first, hasNewInstructions || hasNewVersion {
-            return "\"\(name)\" has not run, and may call a provider directly; "
+            return "\(quoted(name)) has not run, and may call a provider directly; "
                 + "if all model calls use the gateway, register the agent with gateway_only"
         }
         if undecidedHistory != nil { return "the history differs in IDs or times, which may be new in every run" }
+        if case .unknown = run.stream, record.task.record.hasStream, hasChanged {
+            return "the emitted items were not compared: they are too long, or an older package has made the record "
+                + "or the run"
+        }
         guard hasNewInstructions, !replay.madePaidCalls, !record.callers.isEmpty else { return nil }
         return "no model request has changed, so the agent does not use the new ctx.model or ctx.prompt"
     }
@@ -229,7 +222,7 @@ package struct RunComparison: Sendable {
 
     /// Shortens the texts, and then drops rows from the middle, until the comparison fits.
     private func comparison(
-        _ outcome: BacktestOutcomeCode, saying message: String, _ policy: JournalPolicy
+        _ outcome: BacktestOutcomeCode, saying message: String, _ policy: JournalPolicy, hasSubject: Bool
     ) -> BacktestComparison {
         let limit = BacktestLimits.comparisonBytes(amongRuns: backtest.runs.count)
         func text(_ value: JSONValue) -> String {
@@ -239,6 +232,7 @@ package struct RunComparison: Sendable {
         var comparison = BacktestComparison()
         comparison.checkpoint = policy.redacted(firstCheckpoint(outcome) ?? "", cutTo: limit / 8)
         comparison.message = policy.redacted(message, cutTo: limit / 3)
+        if hasSubject { comparison.subject = text(subject).cut(toBytes: min(Self.subjectBytes, limit / 8)) }
         let outputs = changedOutputs + (undecidedHistory.map { [$0] } ?? [])
         comparison.rows = (calls + outputs + [Pair(name: "result", before: before, after: after)]).map { pair in
             var row = ComparisonRow()

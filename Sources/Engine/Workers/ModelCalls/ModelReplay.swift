@@ -52,6 +52,7 @@ package struct ModelReplay: Sendable {
         if view.backtestPlace != nil {
             call.backtestRun = view
             let record = try await records.record(forRun: view)
+            guard !cluster.state.isControlRun(job) else { return .missing(call) }
             return try await call.replay(from: record).map(Lookup.stored) ?? .missing(call)
         }
         call.isRecorded = view.isRecorded

@@ -11,6 +11,7 @@ import TextEncoding
 /// ends, and adds it to the task's cost and journal.
 package struct TaskMeter: Sendable {
     private static let leaseWatchMilliseconds: UInt64 = 60_000
+    private static let droppedNamesBytes = 1_000
     /// No change of a task shows that the run of a backtest has ended.
     private static let runPoll = Duration.milliseconds(200)
 
@@ -74,6 +75,14 @@ package struct TaskMeter: Sendable {
     }
 
     package var recordsResponse: Bool { journal?.recordsPrompts == true }
+
+    /// A model that lacks its search tool responds as if it had searched, so the journal must show it.
+    package func warn(ofDropped parameters: [String]) {
+        let tools = Set(parameters.filter { $0 == "tools" || $0.hasPrefix("tools.") || $0 == "mcp_servers" })
+        guard !tools.isEmpty else { return }
+        let names = tools.sorted().joined(separator: ", ").cut(toBytes: Self.droppedNamesBytes)
+        journal?.warn("a model call was sent without \(names); see X-Amas-Dropped-Parameters in the manual")
+    }
 
     package var hasLeaseEnded: Bool {
         guard let lease = replayable?.backtestRun?.record.leaseID else { return !isLeased(cluster.state.task(key)) }

@@ -16,10 +16,14 @@ struct AgentDraft: RequestDraft {
     /// Nil where the client leaves the name to us.
     private(set) var id: String?
     private(set) var spec: AgentSpec
+    /// Nil unless the body has the field.
+    private var givenOverrides: [String]?
     private(set) var problems: [FieldProblem] = []
 
+    private static let overridable = ["prompt", "model"]
     private static let workerFields = [
         "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation", "idle_seconds", "record_days",
+        "overrides",
     ]
 
     /// - Parameter known: what the agent is now; empty for a new one. Only the fields that the body has are changed.
@@ -49,6 +53,11 @@ struct AgentDraft: RequestDraft {
             spec.recordDays = 0
             spec.isConversation = false
         }
+        // A changed value is an override, unless the body says otherwise.
+        let isPromptDefault = givenOverrides.map { !$0.contains("prompt") } ?? (known.isPromptDefault && spec.prompt == known.prompt)
+        let isModelDefault = givenOverrides.map { !$0.contains("model") } ?? (known.isModelDefault && spec.model == known.model)
+        spec.isPromptDefault = isOfWorkers && !spec.prompt.isEmpty && isPromptDefault
+        spec.isModelDefault = isOfWorkers && !spec.model.isEmpty && isModelDefault
         if !spec.isConversation {
             if isOfWorkers, body["idle_seconds"] != nil, spec.idleSeconds > 0 {
                 refuse("idle_seconds", "applies only to an agent with conversation: true")
@@ -111,7 +120,15 @@ struct AgentDraft: RequestDraft {
                 .described("The agent runs only the turns of conversations."),
             .integer("idle_seconds", 0...Int(ConversationLimits.idleSeconds)) { $0.spec.idleSeconds = UInt32($1) },
             .integer("record_days", 0...Int(BacktestLimits.recordDays)) { $0.spec.recordDays = UInt32($1) },
+            .custom("overrides", Schemas.set(of: Schemas.word(overridable), 0...overridable.count)) { $0.overrides($1) }
+                .described("The values that replace those in the code of a worker with a version. Default: all changed."),
         ])
+    }
+
+    private mutating func overrides(_ value: JSONNode) {
+        let names = JSONValue(value) == [] ? [] : texts("overrides", value, limit: Self.overridable.count)
+        if !names.allSatisfy(Self.overridable.contains) { refuse("overrides", "can have only prompt and model") }
+        givenOverrides = names
     }
 
     private mutating func tools(_ value: JSONNode) {

@@ -59,6 +59,8 @@ struct AgentResponse {
         .integer("idle_seconds") { $0.spec.idleSeconds }.only { $0.spec.isConversation },
         .string("prompt") { $0.spec.prompt },
         .stringOrNull("model") { $0.spec.model },
+        .strings("overrides") { $0.spec.instructions.overrides }.only { !$0.spec.queue.isEmpty }
+            .described("The values that replace those in the code of a worker with a version."),
         .integer("version") { $0.version },
         .stringOrNull("team") { $0.spec.team },
         .boolean("shared") { $0.spec.isShared },

@@ -169,6 +169,12 @@ extension AgentRoutes {
         var command = AgentDefined()
         command.agentID = id
         command.spec = spec
+        if !cluster.state.supportsVerdicts, spec.isPromptDefault || spec.isModelDefault {
+            if observed != 0 { try cluster.state.require(version: ClusterState.verdictsSince, for: "overrides") }
+            // A worker can still create its agent. Its values are then overrides, as those of all older agents are.
+            command.spec.isPromptDefault = false
+            command.spec.isModelDefault = false
+        }
         command.observedRevision = observed
         command.requestedBy = call.caller.name
         // A cluster that is being upgraded knows a repeated request only by its being the same.

@@ -102,10 +102,11 @@ extension GatewayRoutes {
     private func redacting(
         _ meter: TaskMeter?, _ request: ModelRequest, _ provider: ProviderID, _ changes: RequestChanges
     ) -> TaskMeter? {
+        let dropped = changes.isForwarded ? changes.dropped : changes.dropped + request.dropped
+        meter?.warn(ofDropped: dropped)
         guard var meter, meter.recordsResponse else { return meter }
         var shown = changes.isRedacted ? router.redacted(request.chat, for: provider, asForwarded: false) : request.chat
         shown?.original = request.chat.original
-        let dropped = changes.isForwarded ? changes.dropped : changes.dropped + request.dropped
         meter.prompt = shown.map { ModelPrompt($0, dropped: dropped) }
         return meter
     }

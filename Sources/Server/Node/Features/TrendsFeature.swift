@@ -14,7 +14,9 @@ struct TrendsFeature: NodeFeature {
         let builtIn = node.agents.catalog.declarations.map(\.id.rawValue)
         routeGroups = [
             TrendRoutes(api.context, database: api.database, builtInAgents: builtIn),
-            ScoreRoutes(api.context, tasks: api.tasks, database: api.database),
+            ScoreRoutes(
+                api.context, tasks: api.tasks, database: api.database,
+                conversations: ConversationRoutes(api.context, submission: api.submission, journal: node.journal)),
         ]
         let monitor = api.database.history.map {
             TrendMonitor(cluster: node.cluster, trends: $0.trends, builtInAgents: builtIn, registry: node.registry)

@@ -98,7 +98,31 @@ extension ConversationRoutes {
         return try await commit(.conversationLossAccepted(ConversationLossAccepted()), for: call)
     }
 
+    func applyIdlePeriod(_ call: Call) async throws(Problem) -> Answer {
+        var command = ConversationRequested()
+        command.name = try await authorizedName(call, for: [.deleteTasks])
+        command.appliesIdlePeriod = true
+        try await newest().require(version: ClusterState.verdictsSince, for: "applying idle_seconds")
+        guard try await reader.exists(command.name, tenant: call.tenant, in: cluster.state) else { throw Self.missing }
+        guard try await outcome(of: .conversationRequested(command), for: call) == .done(count: 0) else {
+            return nothing()
+        }
+        // The first command has requested its load, which ends a conversation whose earlier period has passed.
+        guard try await reader.find(command.name, tenant: call.tenant, in: cluster.state) != nil else {
+            return nothing()
+        }
+        guard try await outcome(of: .conversationRequested(command), for: call) == .done(count: 1) else {
+            throw Problem(Rejection.conversation(.notLoaded))
+        }
+        return nothing()
+    }
+
     private func commit(_ body: Command.OneOf_Body, for call: Call) async throws(Problem) -> Answer {
+        _ = try await outcome(of: body, for: call)
+        return nothing()
+    }
+
+    private func outcome(of body: Command.OneOf_Body, for call: Call) async throws(Problem) -> Outcome {
         let outcome: Outcome
         do throws(RequestError) {
             outcome = try await propose(body, for: call)
@@ -106,7 +130,7 @@ extension ConversationRoutes {
             throw Problem(write: error)
         }
         if case .rejected(let rejection) = outcome { throw refusal(rejection) }
-        return nothing()
+        return outcome
     }
 
     func list(_ call: Call) async throws(Problem) -> Answer {
@@ -142,6 +166,21 @@ extension ConversationRoutes {
         }
         answer.link(next: next, of: call)
         return answer
+    }
+
+    /// The redacted message. Nil if the task is no turn, or if the caller may not read its conversation.
+    func message(of task: StoredTask, in state: ClusterState, _ call: Call) async throws(Problem) -> [UInt8]? {
+        let agents = task.plan.compactMap { state.agent(tenant: call.tenant, id: $0.agent) }
+        guard call.caller.may(.executeTasks), agents.contains(where: \.record.spec.isConversation),
+            let (found, turn) = try await reader.turn(of: task.key, in: state)
+        else { return nil }
+        do throws(Problem) {
+            try await submission.requireAccess(to: found.record.name, for: Self.reading, call)
+        } catch {
+            guard error.code == .forbidden || error.code == .notFound else { throw error }
+            return nil
+        }
+        return privacy.redacted(json: try await found.state.bytes(of: turn.message))
     }
 
     // MARK: Access

@@ -83,6 +83,11 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                 summary: "Let a conversation whose turns fail with state_lost continue from what is left of it.",
                 query: owner, responses: [.init(204, "The conversation accepts turns.")], handler: acceptLoss),
             Route(
+                method: .post, path: "\(path)/apply-idle-seconds", access: .needs(.deleteTasks),
+                operation: "apply_conversation_idle_seconds",
+                summary: "Give a conversation its agent's current idle_seconds. It is deleted if these have passed.",
+                query: owner, responses: [.init(204, "The idle period applies.")], handler: applyIdlePeriod),
+            Route(
                 method: .post, path: "/api/v1/conversations/accept-loss", access: .needs(.changeCluster),
                 operation: "accept_conversation_losses",
                 summary: "Let all conversations of all owners continue after the losses that are known.",

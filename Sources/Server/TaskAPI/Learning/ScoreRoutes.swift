@@ -13,8 +13,10 @@ package struct ScoreRoutes: RouteGroup, RequestHandler {
     package let context: APIContext
     private let tasks: TaskReader
     private let database: HistoryReader
+    private let conversations: ConversationRoutes
 
-    package init(_ context: APIContext, tasks: TaskReader, database: HistoryReader) {
+    package init(_ context: APIContext, tasks: TaskReader, database: HistoryReader, conversations: ConversationRoutes) {
+        self.conversations = conversations
         self.context = context
         self.tasks = tasks
         self.database = database
@@ -59,10 +61,15 @@ package struct ScoreRoutes: RouteGroup, RequestHandler {
             page.tasks = try await visibility.shown(page.tasks, of: \.ownership)
         }
         let scores = try await ScoreReader(history: database.history, state: state).scores(of: page.tasks)
+        var messages: [[UInt8]?] = []
+        for task in page.tasks { messages.append(try await conversations.message(of: task, in: state, call)) }
         var answer = Answer.json { json in
             json.name("tasks")
             json.array(of: page.tasks.indices) { json, place in
-                json.object { Self.write(page.tasks[place], scores[place], to: &$0) }
+                json.object { json in
+                    Self.write(page.tasks[place], scores[place], to: &json)
+                    json.field("message", raw: messages[place])
+                }
             }
             json.field("total", page.total)
             json.field("next_cursor", page.next?.text)
@@ -84,7 +91,9 @@ extension Schemas {
         ("TaskScores", record(["task_id": string, "scores": list(of: reference("Score"))])),
         (
             "ScoredTaskList",
-            page("tasks", of: record(["task": reference("Task"), "scores": list(of: reference("Score"))]))
+            page(
+                "tasks",
+                of: record(["task": reference("Task"), "scores": list(of: reference("Score")), "message": anything]))
         ),
     ]
 }

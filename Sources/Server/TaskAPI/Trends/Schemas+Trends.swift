@@ -15,7 +15,11 @@ extension Schemas {
     private static let agentTrends = record([
         "agent_id": string, "from": time, "to": time, "bucket": trendBucket, "split": nullable(trendDimension),
         "totals": reference("TrendTotals"), "series": list(of: trendSeries), "changes": list(of: agentChange),
-        "canary": nullable(canaryComparison),
+        "canary": nullable(canaryComparison), "state_conflicts": list(of: stateConflict),
+    ])
+
+    private static let stateConflict = record([
+        "version": string, "written_by": string, "counted_for": string, "failures": integer, "last_at": time,
     ])
 
     private static let trendSums: [String: JSONValue] = [

@@ -33,6 +33,17 @@ struct TrendDocument {
         json.name("changes")
         let changes = rollout.changes.filter { (query.from..<query.to).contains(WallTime(unsigned: $0.changedWall)) }
         json.array(of: changes) { json, change in json.object { Self.write(change, to: &$0) } }
+        json.name("state_conflicts")
+        let conflicts = rollout.stateConflicts.filter { WallTime(unsigned: $0.conflict.lastWall) >= query.from }
+        json.array(of: conflicts) { json, found in
+            json.object { json in
+                json.field("version", found.conflict.reader)
+                json.field("written_by", found.conflict.writer)
+                json.field("counted_for", found.blamesWriter ? found.conflict.writer : found.conflict.reader)
+                json.field("failures", found.conflict.failures)
+                json.field("last_at", WallTime(unsigned: found.conflict.lastWall).rfc3339)
+            }
+        }
         json.name("canary")
         guard let canary else { return json.null() }
         json.object { write(canary, to: &$0) }

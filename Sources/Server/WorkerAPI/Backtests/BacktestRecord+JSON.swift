@@ -20,6 +20,18 @@ extension BacktestRecord {
         json.field("scorer", spec.scorer.isEmpty ? nil : spec.scorer)
         json.field("budget_usd", decimal: spec.budgetMicroUsd, digits: 6)
         json.field("spent_usd", decimal: runs.indices.map(spent).reduce(0, &+), digits: 6)
+        json.field("overrides", strings: spec.instructions.overrides)
+        Self.writeCounts(of: runs.filter { !$0.isControl }, to: &json)
+        json.name("control")
+        let controls = runs.filter(\.isControl)
+        guard !controls.isEmpty else { return json.null() }
+        json.object { json in
+            json.field("version", version: spec.controlVersion)
+            Self.writeCounts(of: controls, to: &json)
+        }
+    }
+
+    private static func writeCounts(of runs: [BacktestRun], to json: inout JSONWriter) {
         json.field("total", runs.count)
         json.field("finished", runs.count { $0.outcomeCode != .undecided })
         json.name("outcomes")
@@ -36,7 +48,13 @@ extension BacktestRecord {
         writeSummary(to: &json)
         json.field("prompt", spec.prompt)
         json.name("runs")
-        json.array(of: runs.indices) { json, number in
+        write(runs: runs.indices.filter { !runs[$0].isControl }, in: state, to: &json)
+        json.name("control_runs")
+        write(runs: runs.indices.filter { runs[$0].isControl }, in: state, to: &json)
+    }
+
+    private func write(runs numbers: [Int], in state: ClusterState, to json: inout JSONWriter) {
+        json.array(of: numbers) { json, number in
             let run = runs[number]
             json.object { json in
                 json.field("number", number)
@@ -67,6 +85,7 @@ extension BacktestRecord {
 extension BacktestRun {
     fileprivate func writeOutcome(_ comparison: BacktestComparison?, to json: inout JSONWriter) {
         json.field("task_id", taskID)
+        json.field("subject", comparison?.subject.isEmpty == false ? comparison?.subject : nil)
         json.field("outcome", outcomeCode.name)
         json.name("first_difference")
         guard outcomeCode != .undecided, outcomeCode != .same else { return json.null() }

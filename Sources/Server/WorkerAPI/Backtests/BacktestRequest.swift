@@ -12,7 +12,9 @@ struct BacktestRequest {
         case recent(since: WallTime, limit: Int)
     }
 
-    static let fields = ["agent", "task_ids", "since", "limit", "budget_usd", "version", "model", "prompt", "scorer"]
+    static let fields = [
+        "agent", "task_ids", "since", "limit", "budget_usd", "version", "model", "prompt", "scorer", "repeat",
+    ]
     private static let defaultLimit: Int64 = 100
     private static let secondsByUnit: [Character: Int64] = ["s": 1, "m": 60, "h": 3_600, "d": 86_400, "w": 604_800]
 
@@ -23,6 +25,8 @@ struct BacktestRequest {
     let model: String?
     let prompt: String?
     let scorer: String?
+    /// The control runs for each task.
+    let repeats: Int
 
     init(_ body: BodyFields, limits: APILimits, now: WallTime) throws(Problem) {
         var fields = body
@@ -32,6 +36,7 @@ struct BacktestRequest {
         model = fields.text("model", 1...limits.agentNameBytes)
         prompt = fields.text("prompt", 0...limits.agentPromptBytes)
         scorer = fields.text("scorer", identifier)
+        repeats = Int(fields.integer("repeat", 0...Int64(BacktestLimits.repeats)) ?? 0)
         fields.require("budget_usd")
         let dollars = fields.number("budget_usd", 0...Int(limits.budgetUSD)) ?? 0
         budgetMicroUSD = UInt64((dollars * 1_000_000).rounded())

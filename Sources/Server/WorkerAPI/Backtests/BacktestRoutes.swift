@@ -106,18 +106,34 @@ package struct BacktestRoutes: RouteGroup, RequestHandler {
         guard command.runs.count <= BacktestLimits.runs else {
             throw .invalid("limit", "these tasks have more than \(BacktestLimits.runs) steps of the agent")
         }
+        try addControlRuns(request.repeats, to: &command)
         spec.owners = Set(tasks.map(\.ownership)).map { BacktestOwner($0) }
         for team in Set(spec.owners.map(\.team)) where !spec.scorer.isEmpty {
             _ = try await work.children.prepare(scoring: [:], for: spec, team: team)
         }
-        guard await work.workers.presence.findsWorker(for: spec, tenant: call.tenant) else {
-            let version = spec.version.isEmpty ? "" : " with version \(spec.version)"
-            throw Problem(
-                .wrongState,
-                "there is no worker for \(spec.queue)\(version) that has the agent \(spec.agent) and supports backtests"
-            )
-        }
+        try await requireWorker(for: spec, version: spec.version, call)
+        if request.repeats > 0 { try await requireWorker(for: spec, version: spec.controlVersion, call) }
         command.spec = spec
+    }
+
+    /// They come last, so that the others have their numbers and the budget first.
+    private func addControlRuns(_ repeats: Int, to command: inout BacktestRequested) throws(Problem) {
+        guard repeats > 0 else { return }
+        try cluster.state.require(version: ClusterState.verdictsSince, for: "repeat")
+        guard command.runs.count * (repeats + 1) <= BacktestLimits.runs else {
+            throw .invalid("repeat", "would give more than \(BacktestLimits.runs) runs; lower it, or the limit")
+        }
+        var controls = command.runs
+        for place in controls.indices { controls[place].isControl = true }
+        command.runs += repeatElement(controls, count: repeats).joined()
+    }
+
+    private func requireWorker(for spec: BacktestSpec, version: String, _ call: Call) async throws(Problem) {
+        guard await !work.workers.presence.findsWorker(for: spec, version: version, tenant: call.tenant) else { return }
+        let wanted = version.isEmpty ? "" : " with version \(version)"
+        throw Problem(
+            .wrongState,
+            "there is no worker for \(spec.queue)\(wanted) that has the agent \(spec.agent) and supports backtests")
     }
 
     private func spec(for request: BacktestRequest, _ call: Call) throws(Problem) -> BacktestSpec {
@@ -132,7 +148,11 @@ package struct BacktestRoutes: RouteGroup, RequestHandler {
         spec.agent = request.agent
         spec.queue = agent.spec.queue
         spec.isConversation = agent.spec.isConversation
-        spec.version = request.version ?? state.queue(tenant: call.tenant, name: spec.queue).deployment.current
+        let deployed = state.queue(tenant: call.tenant, name: spec.queue).deployment.current
+        spec.version = request.version ?? deployed
+        if request.repeats > 0 { spec.controlVersion = deployed }
+        spec.isModelDefault = request.model == nil && agent.spec.isModelDefault
+        spec.isPromptDefault = request.prompt == nil && agent.spec.isPromptDefault
         spec.model = request.model ?? agent.spec.model
         spec.prompt = request.prompt ?? agent.spec.prompt
         spec.scorer = request.scorer ?? ""

@@ -9,12 +9,18 @@ extension Schemas {
 
     static let backtests: [NamedSchema] = [
         ("BacktestRequest", backtestRequest),
-        ("Backtest", record(backtestSummary.merging(["prompt": string, "runs": list(of: backtestRun)]) { $1 })),
+        ("Backtest", record(backtestSummary.merging(backtestDetails) { $1 })),
         ("BacktestList", record(["backtests": list(of: record(backtestSummary))])),
         ("BacktestComparison", record(runOutcome.merging(["rows": list(of: comparisonRow)]) { $1 })),
     ]
 
-    static let jobBacktest = record(["backtest_id": string, "model_checkpoints": list(of: string)])
+    static let jobBacktest = record([
+        "backtest_id": string, "model_checkpoints": list(of: string), "recorded_version": nullable(string),
+    ])
+
+    static let reportedStream = object(
+        ["same": boolean, "before": text(0...WorkRoutes.outputBytes), "after": text(0...WorkRoutes.outputBytes)],
+        required: ["same"], isClosed: true)
 
     static let reportedCall = object(
         [
@@ -34,18 +40,26 @@ extension Schemas {
             "budget_usd": ["type": "number", "minimum": 0, "maximum": .number(limits.budgetUSD)],
             "version": workerVersion, "model": text(1...limits.agentNameBytes),
             "prompt": text(0...limits.agentPromptBytes), "scorer": backtestIdentifier,
+            "repeat": whole(0...BacktestLimits.repeats),
         ], required: ["agent", "budget_usd"], isClosed: true)
 
     private static let backtestSummary: [String: JSONValue] = [
         "backtest_id": string, "agent": string, "status": word(["running", "completed", "cancelled"]),
         "created_by": string, "created_at": time, "completed_at": nullable(time), "version": nullable(string),
         "model": string, "scorer": nullable(string), "budget_usd": number, "spent_usd": number, "total": integer,
-        "finished": integer,
-        "outcomes": record(Dictionary(uniqueKeysWithValues: backtestOutcomes.map { ($0, integer) })),
+        "finished": integer, "outcomes": outcomeCounts, "overrides": list(of: string),
+        "control": nullable(
+            record(["version": nullable(string), "total": integer, "finished": integer, "outcomes": outcomeCounts])),
     ]
 
+    private static let backtestDetails: [String: JSONValue] = [
+        "prompt": string, "runs": list(of: backtestRun), "control_runs": list(of: backtestRun),
+    ]
+
+    private static let outcomeCounts = record(Dictionary(uniqueKeysWithValues: backtestOutcomes.map { ($0, integer) }))
+
     private static let runOutcome: [String: JSONValue] = [
-        "task_id": string, "outcome": nullable(word(backtestOutcomes)),
+        "task_id": string, "subject": nullable(string), "outcome": nullable(word(backtestOutcomes)),
         "first_difference": nullable(record(["checkpoint": nullable(string), "message": string])),
     ]
 

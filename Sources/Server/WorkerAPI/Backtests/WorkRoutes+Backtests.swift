@@ -14,6 +14,8 @@ import Workers
 extension WorkRoutes {
     static let reportedCalls = 200
     static let reportedNameBytes = 1...1_024
+    private static let scoredItems = 200
+    private static let scoredHistoryBytes = 256 << 10
 
     /// Nil unless the job is the run of a backtest.
     func recordedStep(of job: JobView) async throws(Problem) -> RecordedStep? {
@@ -61,6 +63,17 @@ extension WorkRoutes {
         report.hidden = try names("hidden")
         report.untested = try names("untested")
         report.skipped = try names("skipped")
+        report.changed = try names("changed")
+        report.varied = try names("varied")
+        if let stream = replay["stream"] {
+            var fields = try stream.fields(["same", "before", "after"], at: "replay.stream")
+            fields.require("same")
+            let isSame = fields.flag("same") ?? false
+            let before = fields.text("before", 0...Self.outputBytes) ?? ""
+            let after = fields.text("after", 0...Self.outputBytes) ?? ""
+            try fields.check(within: "replay.stream")
+            report.stream = isSame ? .same : .different(before: before, after: after)
+        }
         let swapped = try names("swapped")
         guard swapped.isEmpty || swapped.count == 2 else { throw .invalid("replay.swapped", "must have two names") }
         if !swapped.isEmpty { report.swapped = (first: swapped[0], second: swapped[1]) }
@@ -118,20 +131,28 @@ extension WorkRoutes {
     {
         let record = try await records.record(forRun: job)
         let comparison = try await RunComparison(run, with: record, replay: replay, of: backtest, values: values)
-        var report = comparison.report(redacting: journal.policy)
+        var report = comparison.report(redacting: journal.policy, hasSubject: cluster.state.supportsVerdicts)
         guard !backtest.spec.scorer.isEmpty, let after = comparison.after, report.outcomeCode != .failed else {
             return report
         }
         let task = record.task.spec
         let parameters = task.parameters.isEmpty ? nil : JSONValue.read(try await record.state.load(task.parameters))
-        let pair: JSONValue = [
+        var pair: [String: JSONValue] = [
             "task_id": .string(job.task.key.id), "backtest_id": .string(backtest.name),
             "outcome": .string(report.outcomeCode.name ?? ""), "title": .string(task.title),
             "description": .string(task.description_p), "parameters": parameters ?? [:], "before": comparison.before,
-            "after": after,
+            "after": after, "target": task.target.isEmpty ? .null : .string(task.target),
         ]
+        if let turn = try await record.turn(reading: values) {
+            let start = JSONValue.read([UInt8](turn.start))
+            pair["message"] = start?["message"]
+            pair["state"] = start?["state"]
+            pair["history"] =
+                (try? await recentHistory(before: turn, of: record.task.key)).map(JSONValue.array) ?? .null
+        }
         do throws(Problem) {
-            let scorer = try await children.prepare(scoring: pair, for: backtest.spec, team: task.team)
+            let scorer = try await children.prepare(
+                scoring: JSONValue(members: pair), for: backtest.spec, team: task.team)
             report.scoreTaskID = scorer.taskID
             report.scoreTask = scorer.spec
             report.scoreTask.tags = [backtest.name, job.task.key.id]
@@ -144,5 +165,17 @@ extension WorkRoutes {
                 ])
         }
         return report
+    }
+
+    /// The newest items that fit into a scorer's parameters.
+    private func recentHistory(before turn: TurnRecording, of key: TaskKey) async throws -> [JSONValue] {
+        var items: ArraySlice<[UInt8]> = []
+        var bytes = 0
+        try await forEachItem(before: turn, of: key, from: max(0, Int(turn.historyLength) - Self.scoredItems)) { item in
+            items.append(item)
+            bytes += item.count
+            while bytes > Self.scoredHistoryBytes { bytes -= items.removeFirst().count }
+        }
+        return items.compactMap { JSONValue.read($0) }
     }
 }

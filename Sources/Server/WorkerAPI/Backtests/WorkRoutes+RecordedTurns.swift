@@ -43,8 +43,25 @@ extension WorkRoutes {
 
     /// The items are still in the conversation, or in the record of the turn that has replaced them.
     func history(before record: RecordedStep, start: Int, limit: Int?) async throws(Problem) -> HistoryPage {
-        let key = record.task.key
-        let turn = try await recording(of: record)
+        try await history(before: recording(of: record), of: record.task.key, start: start, limit: limit)
+    }
+
+    /// Calls `body` with each item from `start` on.
+    func forEachItem(
+        before turn: TurnRecording, of key: TaskKey, from start: Int = 0, _ body: ([UInt8]) async throws -> Void
+    ) async throws {
+        var next = start
+        while next < turn.historyLength {
+            let items = try await history(before: turn, of: key, start: next, limit: nil).items
+            guard !items.isEmpty else { throw Problem(.valueLost, "the history that this turn has read is lost") }
+            for item in items { try await body(item) }
+            next += items.count
+        }
+    }
+
+    func history(before turn: TurnRecording, of key: TaskKey, start: Int, limit: Int?) async throws(Problem)
+        -> HistoryPage
+    {
         let length = Int(clamping: turn.historyLength)
         func page(from holder: TurnRecording) -> HistoryPage {
             HistoryPage(of: holder.replacedItems.prefix(length).map { [UInt8]($0) }, start: start, limit: limit)

@@ -1,6 +1,7 @@
 import APICore
 import APISupport
 import ClusterState
+import JSON
 import Logging
 import Orchestration
 import SwiftProtobuf
@@ -20,6 +21,18 @@ extension WorkRoutes {
             try await storeHidden(RecordedStep.resultPrefix, of: step) {
                 try await Problem.offLoop { unredacted.digest }
             }
+        }
+    }
+
+    /// Later turns change the conversation, so an export of a failed one needs a copy of what it has read.
+    func recordStart(ofFailed step: LeasedStep, error: JSONNode?) async throws(Problem) {
+        let job = step.job
+        let mayRetry = error?["retry"].map { JSONValue($0) } != false
+        guard job.task.spec.isTurn, !job.isDryReplay, job.task.status != .cancelling,
+            !mayRetry || !cluster.state.hasAttemptsLeft(job.record, job.task.spec)
+        else { return }
+        try await storeHidden(RecordedStep.turnPrefix, of: step) {
+            try await newRecording(of: leasedTurn(step), ConversationChange()).serializedBytes()
         }
     }
 

@@ -6,6 +6,7 @@ import HTTPTypes
 import Orchestration
 import Storage
 import SwiftProtobuf
+import Workers
 
 /// Exports what a replay of a task needs. The values are not redacted, so the caller needs a worker's rights too.
 package struct ExportRoute: RouteGroup, RequestHandler {
@@ -34,23 +35,40 @@ package struct ExportRoute: RouteGroup, RequestHandler {
         try await require(.workQueues, for: "an export has unredacted values", call)
         let live = try await newest()
         let document = try await work.tasks.document(key, live, isStrong: true)
-        guard !live.isTurn(key) else { throw Problem(Rejection.conversation(.rerun)) }
         guard let state = try await state(withCheckpointsOf: key, live), let task = state.task(key) else {
             throw Problem(
                 .wrongState,
                 "the task is \(document.status.name), and its checkpoints are no longer kept; only a task that is "
                     + "unfinished or can be resumed (journal.resume_days) can be exported")
         }
-        // The row of a turn may have left the state.
-        guard !task.spec.isTurn else { throw Problem(Rejection.conversation(.rerun)) }
         let jobs = state.activeWorkerSteps(of: task).map { state.nextJob(forStep: $0, of: task) }
         guard !jobs.isEmpty else { throw Problem(.wrongState, "the task has no unfinished step for a worker") }
         for job in jobs { try requireWork(on: job, call, in: live) }
+        let turn = task.spec.isTurn ? try await Problem.offLoop { try await start(ofTurn: key, in: state) } : nil
         note(.done, "task/\(key.id)", call)
         let export = TaskExport(
-            task: document, jobs: jobs, state: state, tasks: work.tasks, values: work.values,
-            memory: RequestMemory.current)
+            task: document, jobs: jobs, turn: turn, state: state, work: work, memory: RequestMemory.current)
         return .stream(type: "application/json") { write in try await export.write(to: write) }
+    }
+
+    /// What the turn has read: the conversation as it is, or else the copy from the turn's failure.
+    private func start(ofTurn key: TaskKey, in state: ClusterState) async throws -> TurnRecording {
+        guard let (found, turn) = try await work.conversations.turn(of: key, in: cluster.state) else {
+            throw Problem(.wrongState, "the conversation of this turn was deleted")
+        }
+        if turn.number > found.record.lastCommittedTurn {
+            let current = WorkRoutes.LeasedTurn(conversation: found.record, turn: turn, state: found.state)
+            return try await work.newRecording(of: current, ConversationChange())
+        }
+        let copies = state.checkpoints(of: key, step: 0).filter { $0.name.hasPrefix(RecordedStep.turnPrefix) }
+        guard let copy = copies.last(where: \.record.isModelResponse) else {
+            throw Problem(.wrongState, "no worker has reported the failure of this turn, and a later one has committed")
+        }
+        let bytes = try await state.content(of: copy.record, in: key, reading: work.values)
+        let recording = try TurnRecording(serializedBytes: bytes)
+        // Once the response has begun, an error could only abort it.
+        _ = try await work.history(before: recording, of: key, start: 0, limit: 1)
+        return recording
     }
 
     private func requireWork(on job: JobView, _ call: Call, in state: ClusterState) throws(Problem) {

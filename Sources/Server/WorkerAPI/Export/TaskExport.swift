@@ -1,6 +1,7 @@
 import APICore
 import APISupport
 import ClusterState
+import FoundationEssentials
 import JSON
 import Orchestration
 import Storage
@@ -16,9 +17,10 @@ struct TaskExport: Sendable {
 
     let task: StoredTask
     let jobs: [JobView]
+    /// Nil unless the task is a turn.
+    let turn: TurnRecording?
     let state: ClusterState
-    let tasks: TaskReader
-    let values: ValueStore
+    let work: WorkRoutes
     let memory: RequestMemory?
 
     func write(to output: Output) async throws {
@@ -50,12 +52,29 @@ struct TaskExport: Sendable {
         }
         try await write("messages", messages, to: output, as: Self.message)
         try await write("model_responses", rows.filter(\.holdsResponse), to: output, as: Self.modelResponse)
+        try await output(Array(#","conversation":"#.utf8))
+        try await writeConversation(to: output)
         try await output(Array("}".utf8))
+    }
+
+    private func writeConversation(to output: Output) async throws {
+        guard let turn else { return try await output(Array("null".utf8)) }
+        let head = Self.openObject { json in
+            json.field("start", raw: [UInt8](turn.start))
+            json.field("public", turn.isPublic)
+        }
+        try await output(head + Array(#","history":["#.utf8))
+        var separator: [UInt8] = []
+        try await work.forEachItem(before: turn, of: task.key) { item in
+            try await output(separator + item)
+            separator = Array(",".utf8)
+        }
+        try await output(Array("]}".utf8))
     }
 
     private func head(of job: JobView) async throws -> [UInt8] {
         var document = JobDocument(job, lease: nil, in: state)
-        try await document.load(in: state, tasks, values, within: nil)
+        try await document.load(in: state, work.tasks, work.values, within: nil)
         let approvals = try await StepApprovals(of: job, in: state)
         return Self.openObject { json in
             json.field("job", raw: document.encoded())
@@ -80,7 +99,7 @@ struct TaskExport: Sendable {
     }
 
     private func content(of row: CheckpointRecord) async throws -> [UInt8] {
-        if row.details.hasFile { return try await values.checkpoint(row.details.file, of: task.key) }
+        if row.details.hasFile { return try await work.values.checkpoint(row.details.file, of: task.key) }
         return row.value.isEmpty ? [] : try await state.bytes(of: row.value)
     }
 

@@ -10,15 +10,20 @@ public struct AgentRollout: Sendable {
     public let queue: String
     public let deployment: QueueDeployment
     public let changes: [AgentChange]
+    /// With whether the failures count for the writer, which they do if it is the newer version.
+    public let stateConflicts: [(conflict: StateConflict, blamesWriter: Bool)]
     private let model: String
     private let prompt: String
+    private let isPromptDefault: Bool
 
     public init(of agent: String, tenant: String, in state: ClusterState) {
         let record = state.agent(tenant: tenant, id: agent)?.record ?? AgentRecord()
         queue = record.spec.queue
         deployment = state.queue(tenant: tenant, name: queue).deployment
         changes = record.changes
-        model = record.spec.model.storable
+        stateConflicts = record.stateConflicts.map { ($0, record.isNewer($0.writer, than: $0.reader)) }
+        model = record.spec.isModelDefault ? "" : record.spec.model.storable
+        isPromptDefault = record.spec.isPromptDefault
         prompt = StepVariant.digest(ofPrompt: record.spec.prompt)
     }
 
@@ -40,7 +45,8 @@ public struct AgentRollout: Sendable {
 
     /// Whether new steps can still run with the cell's version, model and prompt.
     func isLive(_ cell: TrendCell) -> Bool {
-        guard cell[.prompt] == prompt, model.isEmpty || cell[.model] == model else { return false }
+        let hasPrompt = cell[.prompt] == prompt || isPromptDefault && cell[.prompt].isEmpty
+        guard hasPrompt, model.isEmpty || cell[.model] == model else { return false }
         let version = cell[.version]
         return deployment.current.isEmpty || version == deployment.current
             || !version.isEmpty && version == deployment.canary

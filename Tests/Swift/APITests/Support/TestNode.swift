@@ -136,7 +136,9 @@ final class TestNode: Sendable {
             GraphRoutes(context, service: others.graph, tasks: api.tasks, cache: api.queryCache),
             MCPServerRoutes(context, mcp: nil),
             TrendRoutes(context, database: api.database, builtInAgents: ["code_analysis"]),
-            ScoreRoutes(context, tasks: api.tasks, database: api.database),
+            ScoreRoutes(
+                context, tasks: api.tasks, database: api.database,
+                conversations: ConversationRoutes(context, submission: api.submission, journal: journal)),
             FeedbackRoutes(context, submission: api.submission, history: history),
             ModelRoutes(
                 context, learner: services.learner, store: history?.learning, sizes: api.sizes,

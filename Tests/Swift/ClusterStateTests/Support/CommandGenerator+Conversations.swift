@@ -21,6 +21,7 @@ extension CommandGenerator {
             var command = ConversationRequested()
             command.name = name
             command.observedRevision = known.revision
+            command.appliesIdlePeriod = state.supportsVerdicts && random.chance(30)
             if let turn = conversationArchive.turn(oddNumber(), of: known) { command.turn = turn }
             return .conversationRequested(command)
         case 91..<96:

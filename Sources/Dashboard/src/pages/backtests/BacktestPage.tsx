@@ -1,4 +1,4 @@
-import { type ReactElement, useEffect, useRef, useState } from "react";
+import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
 import { api } from "../../api/client";
 import { useResource } from "../../api/useResource";
 import { DialogButton } from "../../components/Dialog";
@@ -7,6 +7,7 @@ import { Card, Facts, Page, Stat, Stats } from "../../components/Layout";
 import { type Column, Table } from "../../components/Table";
 import { Badge, CodeBlock, Time } from "../../components/Values";
 import { count, dollars, duration, none, plural, sum } from "../../format";
+import { revealed } from "../../json";
 import { Link, navigate, useLocation, withQuery } from "../../router";
 import { Comparison } from "./Comparison";
 import { type Backtest, differenceText, outcomes, type Run } from "./shared";
@@ -47,15 +48,20 @@ export function BacktestPage({ id }: { id: string }): ReactElement {
               <progress aria-label="Progress" max={backtest.total} value={backtest.finished} />
             )}
             <Totals backtest={backtest} />
+            <Noise backtest={backtest} />
             <Runs backtest={backtest} />
             <Card title="Under test">
               <Facts
                 items={{
                   Agent: <Link to={`/agents/${encodeURIComponent(backtest.agent)}`}>{backtest.agent}</Link>,
-                  Model: backtest.model,
+                  Model: describe(backtest, "model", backtest.model),
                   Version: backtest.version,
                   Scorer: backtest.scorer,
-                  Prompt: backtest.prompt && <CodeBlock label="prompt" text={backtest.prompt} />,
+                  Prompt: describe(
+                    backtest,
+                    "prompt",
+                    backtest.prompt && <CodeBlock label="prompt" text={backtest.prompt} />,
+                  ),
                 }}
               />
             </Card>
@@ -63,6 +69,35 @@ export function BacktestPage({ id }: { id: string }): ReactElement {
         )}
       </Loaded>
     </Page>
+  );
+}
+
+function describe({ version, overrides }: Backtest, name: string, value: ReactNode): ReactNode {
+  return version && !overrides.includes(name) ? `That of version ${version}, or else the agent's` : value;
+}
+
+function Noise({ backtest }: { backtest: Backtest }): ReactElement | null {
+  const { control } = backtest;
+  if (!control) return null;
+  const share = (counts: Pick<Backtest, "outcomes" | "total">, outcome: (typeof outcomes)[number]): string =>
+    `${count(counts.outcomes[outcome])} of ${count(counts.total)}`;
+  return (
+    <Card
+      title="Beside the unchanged agent"
+      note="Its runs got new model responses, and show how much the model varies."
+    >
+      <Table
+        label="Outcomes"
+        rows={[...outcomes]}
+        rowKey={(outcome) => outcome}
+        empty=""
+        columns={[
+          { header: "Outcome", kind: "main", cell: (outcome) => <Badge status={outcome} /> },
+          { header: "Change", kind: "number", cell: (outcome) => share(backtest, outcome) },
+          { header: "Unchanged", kind: "number", cell: (outcome) => share(control, outcome) },
+        ]}
+      />
+    </Card>
   );
 }
 
@@ -191,6 +226,7 @@ function Runs({ backtest }: { backtest: Backtest }): ReactElement {
                   <Link className="strong" to={withQuery({ run: `${run.number}` })} aria-current={run === shown}>
                     Run {run.number}
                   </Link>
+                  {run.subject && <span className="small clamp">{revealed(run.subject)}</span>}
                   <span className="muted small clamp">{differenceText(run) || run.task_id}</span>
                 </>
               ),

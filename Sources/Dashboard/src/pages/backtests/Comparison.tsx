@@ -30,6 +30,7 @@ export function Comparison({ backtestID, run }: { backtestID: string; run: Run }
         <Loaded resource={comparison}>
           {(data) => (
             <>
+              {data.subject && <blockquote>{revealed(data.subject)}</blockquote>}
               {data.first_difference && (
                 <Notice tone={toneOf(outcome)}>
                   <strong>{outcome === "hidden" ? "Reason:" : "First difference:"}</strong> {differenceText(data)}

@@ -33,6 +33,7 @@ export function NewBacktest({ agents, chosen }: Props): ReactElement {
         model: optional("model"),
         version: optional("version"),
         scorer: optional("scorer"),
+        repeat: Number(values("repeat")) || undefined,
       },
     });
     navigate(backtestPath(backtest_id));
@@ -90,6 +91,9 @@ function Fields({ agents, chosen }: Props): ReactElement {
         )}
         <Field label="Budget in US dollars" hint="Unchanged model requests are free.">
           <input name="budget_usd" type="number" required min={0} step="any" defaultValue={1} />
+        </Field>
+        <Field label="Unchanged runs per task" hint="They pay for new responses, and show how much the model varies.">
+          <input name="repeat" type="number" min={0} max={20} defaultValue={0} />
         </Field>
         <Field label="Scorer" hint="Scores each pair of results.">
           <select name="scorer">

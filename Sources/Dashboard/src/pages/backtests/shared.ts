@@ -6,8 +6,8 @@ export type Run = Backtest["runs"][number];
 export const outcomes = ["same", "different", "diverged", "hidden", "failed"] as const;
 
 export const outcomeMeanings: Record<(typeof outcomes)[number], string> = {
-  same: "The run returned the recorded result.",
-  different: "The run returned another result, changed the conversation differently, or left out or swapped effects.",
+  same: "The run has the recorded effects, stream and result.",
+  different: "The run has another result, stream or conversation, or has changed, left out or swapped effects.",
   diverged: "The run stopped before an effect that the record does not have.",
   hidden: "The run has the same result, but may not have tested the change.",
   failed: "The run ended with an error.",
@@ -18,5 +18,5 @@ export function backtestPath(id: string): string {
 }
 
 export function differenceText({ first_difference: first }: Pick<Run, "first_difference">): string {
-  return [first?.checkpoint, first?.message].filter(Boolean).join(": ");
+  return first?.message ?? "";
 }

@@ -3,7 +3,7 @@ import { api } from "../../api/client";
 import type { Agent } from "../../api/resources";
 import { useAccount } from "../../api/session";
 import { useResource } from "../../api/useResource";
-import { Loaded } from "../../components/Feedback";
+import { Loaded, Notice } from "../../components/Feedback";
 import { Field } from "../../components/Form";
 import { Card, Stat, Stats } from "../../components/Layout";
 import { Table } from "../../components/Table";
@@ -75,6 +75,12 @@ function Report({ trends }: { trends: Trends }): ReactElement {
     <>
       <Summary totals={totals} />
       {canary && <Canary canary={canary} measures={measuresOf(totals)} />}
+      {trends.state_conflicts.map(({ version, written_by, counted_for, failures }) => (
+        <Notice key={`${version} ${written_by}`}>
+          {plural(failures, "failed turn")} of version {version} had read the state that version {written_by} wrote.
+          They count for {counted_for}.
+        </Notice>
+      ))}
       {totals.runs > 0 && <TrendCharts trends={trends} />}
       {totals.runs > 0 && split && (
         <Card title={`By ${split}`}>
