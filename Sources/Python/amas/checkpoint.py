@@ -65,7 +65,8 @@ class Checkpoint:
     With `tool`, the task's trace has a span `execute_tool TOOL` for the call. It plays no part in a replay.
 
     `read_only` declares that the function has no effect, apart from model calls and its own checkpoints. A backtest
-    calls no other function. It calls this one if it had called a model, or has no record with these arguments.
+    calls no other function. It calls this one if it had called a model, has no record with these arguments, or
+    has other code around it than the record.
 
     `once` is for an effect that takes no idempotency key. If an earlier attempt has started the function and has not
     stored its outcome, the call raises `OutcomeUnknown`. The function's own exception is kept for later attempts.
@@ -98,7 +99,15 @@ class RecordedAs(NamedTuple):
     kind: str = ""
     # These take the place of the call's own arguments.
     arguments: tuple[object, ...] | None = None
+    # Set if `arguments` has only those that identify the call.
+    all_arguments: tuple[object, ...] | None = None
+    # The framework's object that has the user's function.
+    code: object = None
+    # True if `code` is a handler that may emit, and that a backtest does not call even if the checkpoint runs.
+    has_handler: bool = False
     is_read_only: bool = False
+    # False for a read-only function that reads what has changed since the task, such as the clock.
+    runs_for_new_code: bool = True
     is_wait: bool = False
     is_model_turn: bool = False
     # True for a read-only function whose arguments do not determine its value.

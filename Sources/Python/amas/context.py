@@ -1,6 +1,7 @@
 """What an agent's function receives."""
 
 import asyncio
+import datetime
 import functools
 import io
 import math
@@ -38,7 +39,7 @@ from ._waits.operations import Operations
 from ._waits.races import Race, Winner
 from ._worker import proxy
 from ._worker.tool_calls import PublicTools, ToolCall, describing
-from .checkpoint import AS_CALLED, Checkpoint, FrameworkCheckpoint, Key
+from .checkpoint import AS_CALLED, Checkpoint, FrameworkCheckpoint, Key, RecordedAs
 from .client import Task
 from .errors import Interrupted, NonRetryableError
 
@@ -46,6 +47,7 @@ Arguments = ParamSpec("Arguments")
 Value = TypeVar("Value")
 PROGRESS_BYTES: int = 500
 CANCELLATION_CHECK_SECONDS: float = 0.25
+_CLOCK: RecordedAs = RecordedAs(arguments=(), is_read_only=True, runs_for_new_code=False, is_reported=False)
 
 
 @dataclass(frozen=True)
@@ -90,6 +92,8 @@ class Context(Opaque):
         self._read_only_tools: frozenset[str] = frozenset()
         self._read_only_nodes: frozenset[str] = frozenset()
         self._once_tools: frozenset[str] = frozenset()
+        # The arguments by which a backtest finds the record of a tool's call.
+        self._tool_keys: Mapping[str, Iterable[str]] = {}
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
 
     @property
@@ -200,6 +204,19 @@ class Context(Opaque):
     def branch(self, name: Key) -> Scope:
         """A `with` block whose calls are named `NAME:call`, and are found whichever task or thread runs it."""
         return Scope(self._attempt, name)
+
+    def now(self) -> datetime.datetime:
+        """The time in UTC, as a checkpoint: a replay and a backtest get the stored one."""
+        call = self._begin_now()
+        return _as_time(self._steps.run(call, self._lease.transport.now))
+
+    def anow(self) -> Coroutine[Any, Any, datetime.datetime]:
+        call = self._begin_now()
+
+        async def run() -> datetime.datetime:
+            return _as_time(await self._steps.run_async(call, self._lease.transport.now))
+
+        return run()
 
     def sleep(self, seconds: float) -> None:
         """Like `time.sleep`, but raises `Interrupted` as soon as the lease ends. It holds the slot; see `delay`.
@@ -482,6 +499,12 @@ class Context(Opaque):
         self._steps.begin(call)
         return call
 
+    def _begin_now(self) -> Call:
+        branch = self._attempt.branch()
+        call = Call(Checkpoint("now"), branch, time.time, (), {}, _caller(2), has_key=False, recorded_as=_CLOCK)
+        self._steps.begin(call)
+        return call
+
     def _reserve(self, call: Call) -> None:
         self._steps.store.reserve(call)
 
@@ -497,6 +520,10 @@ def current() -> Context:
     if not isinstance(context := attempt.context, Context):
         raise Interrupted(attempt.lease.end_reason)
     return context
+
+
+def _as_time(epoch_seconds: object) -> datetime.datetime:
+    return datetime.datetime.fromtimestamp(cast(float, epoch_seconds), datetime.timezone.utc)
 
 
 def _has_own_key(branch: Branch | None) -> bool:

@@ -6,7 +6,7 @@ import math
 from dataclasses import dataclass
 from typing import Any
 
-from ._backtests.left_over import store_left_over
+from ._backtests.ending import store_ending
 from ._checkpoints.attempt import RELEASE, Attempt
 from ._checkpoints.divergence import Diverged
 from ._checkpoints.dry_replay import DryReplay, PathEnded
@@ -77,7 +77,7 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
     try:
         if suspension is None:
             if attempt.lease.is_recorded:
-                store_left_over(attempt)
+                store_ending(attempt)
             _succeed(attempt, value)
         elif isinstance(suspension, BaseException):
             _fail(attempt, suspension)

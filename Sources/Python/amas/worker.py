@@ -1,6 +1,7 @@
 """Claims steps from a queue and runs them."""
 
 import contextlib
+import json
 import math
 import os
 import queue as queues
@@ -10,11 +11,12 @@ import ssl
 import threading
 import time
 import uuid
-from collections.abc import Callable, Sequence
-from typing import Any, TypeVar, overload
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Literal, TypeVar, overload
 
 from ._backtests.backtest import stop_if_overdue
 from ._checkpoints.slots import MOST_LEASES, Slots
+from ._digests.program import program_digest
 from ._replay.current import Inside
 from ._transport.endpoints import Transport, log, within
 from ._transport.flushes import Flusher
@@ -49,6 +51,7 @@ class Worker:
     """Runs the agents that `agent` registers, up to `slots` steps at once. `url`, `token` and `tls` as in `Client`.
 
     `version` names the worker's code; the default is AMAS_VERSION. A step stays with the version that first claims it.
+    With `backtests="only"` it runs nothing else, and so needs no production credentials; "never" is the reverse.
     """
 
     def __init__(
@@ -56,6 +59,7 @@ class Worker:
         queue: str,
         *,
         version: str | None = None,
+        backtests: Literal["only", "never"] | None = None,
         slots: int = 16,
         lease_seconds: int = 3,
         grace_seconds: float = 20,
@@ -74,6 +78,8 @@ class Worker:
             raise ValueError(f"settle_seconds is {settle_seconds}; it must be at least 0")
         if not idle_seconds >= 0:
             raise ValueError(f"idle_seconds is {idle_seconds}; it must be at least 0")
+        if backtests not in (None, "only", "never"):
+            raise ValueError(f"backtests is {backtests!r}; it must be 'only' or 'never'")
         version = (os.environ.get("AMAS_VERSION") or None) if version is None else version
         if version is not None and not (isinstance(version, str) and VERSION.fullmatch(version)):
             raise ValueError(
@@ -82,6 +88,7 @@ class Worker:
             )
         self.queue: str = queue
         self.version: str | None = version
+        self._backtests: str | None = backtests
         self.name: str = name or f"{socket.gethostname()[:64]}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
         self._slots: Slots = Slots(slots, idle_seconds, self._wake_claims)
         self._lease_seconds: int = lease_seconds
@@ -121,6 +128,7 @@ class Worker:
         read_only_tools: Sequence[str] = ...,
         read_only_nodes: Sequence[str] = ...,
         once_tools: Sequence[str] = ...,
+        tool_keys: Mapping[str, Sequence[str]] = ...,
         child_task_types: Sequence[str] = ...,
         cancel_grace_seconds: int = ...,
         **definition: object,
@@ -129,8 +137,9 @@ class Worker:
     def agent(self, first: Any = None, /, **definition: object) -> Any:
         """Registers a sync or async function as an agent, by default under the function's name.
 
-        `definition` has further fields of POST /api/v1/agents, such as `prompt`, used if the agent does not exist yet.
-        If it exists and lacks `replay_model_calls`, `child_task_types` or `cancel_grace_seconds`, it does not run.
+        `definition` has further fields of POST /api/v1/agents, used if the agent does not exist yet. If it exists and
+        lacks `replay_model_calls`, `child_task_types` or `cancel_grace_seconds`, it does not run. Other differences are
+        warnings. A worker with a version uses its own `prompt` and `model`, unless an operator has overridden them.
 
         With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
         The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
@@ -141,6 +150,7 @@ class Worker:
         With `record_days`, the cluster keeps its completed tasks that long for backtests. A backtest may run the
         framework's tools in `read_only_tools`, and the LangGraph nodes in `read_only_nodes`. `gateway_only` declares
         that every model call uses `ctx.base_url`; without it, a checkpoint that does not run may hide a change.
+        `tool_keys` names the arguments that identify a tool's call, so that a run goes on if only others differ.
         """
         definitions.validate(definition)
 
@@ -163,6 +173,9 @@ class Worker:
         if self._stopping.is_set():
             raise RuntimeError("a worker runs only once; create another")
         transport = self._connect()
+        if not self.version:
+            # Later, it would depend on what the first tasks have imported, and on files that were edited meanwhile.
+            program_digest()
         track_branches()
         capture_logging()
         claims, flusher = self._create_claims(transport)
@@ -212,7 +225,7 @@ class Worker:
             try:
                 if not has_agents:
                     for definition in self._definitions:
-                        definitions.create(transport, definition)
+                        definitions.create(transport, definition, self.version)
                     has_agents = True
                     agents = ", ".join(self._agents)
                     version = f" as version {self.version}" if self.version else ""
@@ -250,6 +263,8 @@ class Worker:
             fields["conversations"] = True
         if self.version:
             fields["version"] = self.version
+        if self._backtests == "only":
+            fields["only_backtests"] = True
 
         def accept(job: Job) -> None:
             try:
@@ -258,7 +273,7 @@ class Worker:
                 # This may be the thread of another step, whose own call has succeeded.
                 self._stops.put(error)
 
-        claims = Claims(transport, fields, self._free_slots, accept)
+        claims = Claims(transport, fields, self._free_slots, accept, takes_backtests=self._backtests != "never")
         flusher: Flusher = Flusher(transport, claims, lambda body: self._start("flush", body), CALL_SECONDS)
         return claims, flusher
 
@@ -386,6 +401,8 @@ def _claim_problem(error: Unavailable | APIError, version: str | None) -> str:
     """Raises the error if repeating the claim cannot help."""
     if isinstance(error, Unavailable) or error.status >= 500:
         return "cannot claim steps"
+    if "only_backtests" in json.dumps(error.problem):
+        return "cannot claim only backtests until the cluster is upgraded to state machine version 14"
     is_unknown_field = any(entry["field"] in ("version", "features") for entry in error.problem.get("errors", []))
     if version and (error.code == "wrong_state" or is_unknown_field):
         return "cannot claim steps with a version until the cluster is upgraded to state machine version 13"

@@ -102,3 +102,51 @@ def test_a_bad_canary_is_named_on_the_agents_page_and_rolled_back_there(page, cl
     expect(page.locator(".toast")).to_contain_text("Version v1 gets all new steps.")
     expect(row).to_have_count(0)
     assert cluster.api("GET", "/queues/tickets/versions")["canary"] is None
+
+
+def count_visits(ctx):
+    """Version 2 turns the number into an object, which version 1 cannot read."""
+    visits = ctx.state.get("visits", 0)
+    if ctx.version == "v1":
+        ctx.state["visits"] = visits + 1
+    else:
+        ctx.state["visits"] = {"count": 1}
+
+
+def test_a_canary_whose_state_the_old_code_cannot_read_is_blamed_itself(page, cluster, monkeypatch):
+    def send_to_all():
+        chats = [client.conversation("count_visits", f"chat-{number}") for number in range(BATCH)]
+        turns = [chat.send("hello", max_attempts=1) for chat in chats]
+        failed = [client.wait(turn.id, timeout=60).status for turn in turns].count("failed")
+        return failed, sum(isinstance(chat.state()["visits"], dict) for chat in chats)
+
+    monkeypatch.syspath_prepend(PROJECT / "Sources/Python")
+    amas = importlib.import_module("amas")
+    with contextlib.ExitStack() as stack:
+        client = stack.enter_context(amas.Client(cluster.url, cluster.key))
+        for version in PROMPTS:
+            worker = amas.Worker("visits", version=version, url=cluster.url, token=cluster.key, slots=BATCH)
+            worker.agent(conversation=True)(count_visits)
+            threading.Thread(target=worker.run, daemon=True).start()
+            stack.callback(worker.stop)
+            eventually(lambda name=worker.name: name in str(cluster.api("GET", "/workers")), f"the worker of {version}")
+        cluster.api("PUT", "/queues/visits/deployment", {"version": "v1"})
+        cluster.api("PUT", "/queues/visits/deployment", {"version": "v2", "percent": 60})
+        failed, in_canary = send_to_all()
+        assert (failed, 0 < in_canary < BATCH) == (0, True)
+        assert send_to_all() == (0, in_canary)
+        cluster.api("POST", "/queues/visits/rollback")
+        assert send_to_all() == (in_canary, in_canary)
+
+    def failures():
+        series = cluster.api("GET", "/agents/count_visits/trends?split=version")["series"]
+        return {each["key"]: each["totals"]["failures"] for each in series}
+
+    eventually(lambda: failures() == {"v1": 0, "v2": in_canary}, "the failures")
+    log_in(page, "/ui/agents/count_visits", "manager")
+    notice = f"{in_canary} failed turns of version v1 had read the state that version v2 wrote. They count for v2."
+    expect(page.get_by_role("main")).to_contain_text(notice)
+    eventually(lambda: "visits" not in str(cluster.api("GET", "/workers")), "the workers to leave")
+    for number in range(BATCH):
+        cluster.api("DELETE", f"/agents/count_visits/conversations/chat-{number}")
+    cluster.api("DELETE", "/agents/count_visits")

@@ -38,6 +38,14 @@ class RecordedAgent:
     # Starts another worker with the version that it gets.
     start_worker: object = field(default=None, repr=False)
 
+    def add_version(self, version, **options):
+        """Starts its worker, and waits until the cluster knows it."""
+        worker = self.start_worker(version, **options)
+        eventually(lambda: worker.name in str(self.cluster.api("GET", "/workers")), f"the worker of {version}")
+
+    def deploy(self, version):
+        self.cluster.api("PUT", f"/queues/{self.name}/deployment", {"version": version, "force": True})
+
     def record(self, messages=(), **fields):
         task = self.client.submit(self.name, **fields)
         for topic, value in messages:

@@ -82,12 +82,13 @@ def recorded(cluster, client, model):
             agent = RecordedAgent(cluster, client, model, name, function)
             definition = {"record_days": 1, "prompt": "Old.", "gateway_only": True, **definition}
 
-            def start_worker(version):
+            def start_worker(version, backtests=None, **changes):
                 options = {"grace_seconds": 0, "lease_seconds": TIMEOUT, "idle_seconds": 0.02, "version": version}
-                worker = amas.Worker(name, url=cluster.url, token=cluster.key, **options)
-                worker.agent(name, **definition)(lambda ctx: agent.code(ctx))
+                worker = amas.Worker(name, url=cluster.url, token=cluster.key, backtests=backtests, **options)
+                worker.agent(name, **definition | changes)(lambda ctx: agent.code(ctx))
                 threading.Thread(target=worker.run, daemon=True).start()
                 stack.callback(worker.stop)
+                return worker
 
             agent.start_worker = start_worker
             start_worker(version)

@@ -8,6 +8,8 @@ import asyncio
 import os
 import random
 import zlib
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
 
 import amas
 import pytest
@@ -21,6 +23,8 @@ IS_FULL = os.environ["TEST_ALL"] == "yes"
 SEEDS = range(*map(int, os.environ.get("TEST_SEEDS", "0:13" if IS_FULL else "4:6").split(":")))
 CHANGES = ["prompt", *EDITS]
 CHANGES_PER_PROGRAM = len(CHANGES) if IS_FULL else 2
+# The wording that each agent's code has, by its name.
+WORDINGS = {}
 
 
 class Service(World):
@@ -140,3 +144,120 @@ def test_generated_agents(cluster, recorded, model, seed, style):
             assert (real.data, world.effects) == (task.data, before.effects), case
         elif run.outcome == "different":
             assert run.rows["result"][1] == real.data, case
+
+
+@dataclass
+class Wording:
+    """What a version's read-only functions return and what it emits, by the scope of the node."""
+
+    facts: dict = field(default_factory=dict)
+    texts: dict = field(default_factory=dict)
+
+
+def generate_chat(choices, scope):
+    """A node is its kind, its scope and its children."""
+    if len(scope) > 2 or (len(scope) > 1 and choices.random() < 0.4):
+        return choices.choice(["look", "look", "unused look", "say", "say inside", "ask", "effect"]), scope, []
+    children = [generate_chat(choices, scope + name) for name in "abc"]
+    return choices.choice(["sequence", "read-only", "parallel"]), scope, children
+
+
+def leaves_of(node):
+    return [leaf for child in node[2] for leaf in leaves_of(child)] if node[2] else [node]
+
+
+def run_chat(ctx, node, previous, wording, world):
+    kind, scope, children = node
+    read_only = amas.Checkpoint(scope, read_only=True)
+
+    # These read the wording as code would: it is no argument of a checkpoint.
+    def look():
+        return wording().facts.get(scope, "fact")
+
+    def say():
+        # A line is visible as a whole, whatever its tokens are.
+        for token in f"{scope} ", wording().texts.get(scope, "text"), "\n":
+            ctx.emit(token)
+
+    def in_sequence(value):
+        for child in children:
+            value = run_chat(ctx, child, value, wording, world)
+        return value
+
+    def in_branch(child):
+        with ctx.branch(child[1]):
+            return run_chat(ctx, child, previous, wording, world)
+
+    match kind:
+        case "look":
+            return f"{previous} {ctx.step(read_only, look)}"
+        case "unused look":
+            ctx.step(read_only, look)
+        case "say":
+            say()
+        case "say inside":
+            ctx.step(read_only, say)
+        case "ask":
+            return ctx.step(read_only, ask, ctx, f"About {previous}")
+        case "effect":
+            ctx.step(amas.Checkpoint(scope, key=1), world.send, scope, previous)
+        case "sequence":
+            return in_sequence(previous)
+        case "read-only":
+            return ctx.step(read_only, in_sequence, previous)
+        case "parallel":
+            with ThreadPoolExecutor(len(children)) as pool:
+                return " ".join(pool.map(in_branch, children))
+    return previous
+
+
+class Mailbox:
+    def __init__(self):
+        self.sent = set()
+
+    def close(self):
+        pass
+
+    def send(self, *mail):
+        self.sent.add(mail)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_run_is_the_same_only_if_nothing_visible_differs(client, recorded, model, seed):
+    def deploy(wording):
+        world = Mailbox()
+
+        def code(ctx):
+            value = run_chat(ctx, program, "", lambda: WORDINGS[ctx.agent], world)
+            if is_interrupted and ctx.attempt == 1:
+                raise amas.RetryLater("again", 0)
+            return value if is_returned else None
+
+        WORDINGS[agent.name], agent.code = wording, code
+        return world
+
+    def run_for_real(wording):
+        world = deploy(wording)
+        task = agent.record()
+        # Parallel branches interleave their tokens.
+        return task, (task.data, world.sent, sorted("".join(client.stream(task.id).values())))
+
+    choices = random.Random(seed)
+    program = generate_chat(choices, "r")
+    is_returned, is_interrupted = seed % 2 == 0, seed % 3 == 1
+    model.respond = respond
+    agent = recorded(None, version="old")
+    agent.add_version("new")
+    agent.deploy("old")
+    task, before = run_for_real(Wording())
+    agent.deploy("new")
+    changes = [Wording()]
+    for kind, scope, _ in leaves_of(program):
+        if "look" in kind or "say" in kind:
+            changes.append(Wording(facts={scope: "other fact"}, texts={scope: "other text"}))
+    for wording in changes if IS_FULL else changes[:5]:
+        world = deploy(wording)
+        run = agent.backtest(task, version="new")
+        assert not world.sent
+        _, after = run_for_real(wording)
+        assert run.outcome == ("same" if after == before else "different"), (wording, program, run)

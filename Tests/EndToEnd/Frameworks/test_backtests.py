@@ -77,7 +77,7 @@ def test_invalid_options_are_refused():
 
 ACTIONS = {
     "effect": ("diverged", lambda ctx, send, text: ctx.step("send", send, text)),
-    "keyed effect": ("same", lambda ctx, send, text: ctx.step(amas.Checkpoint("send", key=1), send, text)),
+    "keyed effect": ("different", lambda ctx, send, text: ctx.step(amas.Checkpoint("send", key=1), send, text)),
     "skipped effect": ("different", lambda ctx, send, text: ctx.prompt == "Old." and ctx.step("send", send, "")),
     "request": ("diverged", lambda ctx, send, text: ctx.request_approval("send", details={"text": text})),
     "approval": ("diverged", lambda ctx, send, text: ctx.approval("send", text)),
@@ -237,6 +237,9 @@ def test_a_direct_call_of_a_provider_hides_every_change(recorded, cluster, model
     eventually(lambda: "v2" in str(cluster.api("GET", f"/queues/{agent.name}/versions")), "the new worker")
     for change, paid in ({"prompt": "New."}, 1), ({"model": "scripted"}, 1), ({"version": "v2"}, 0):
         run = agent.backtest(task, **{"version": "v1", **change})
+        if read_only and "version" in change:
+            assert (run.outcome, run.paid) == ("different", 1), run
+            continue
         assert (run.outcome, run.paid) == ("hidden", paid), (change, run)
         assert '"direct" has not run' in run.first_difference["message"]
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import agents
 import amas
+import openai
 import pytest
 from amas.adapters.openai_agents import install
 from harness import PROJECT, eventually, execute, free_port_range, request, running_cluster, running_server
@@ -19,6 +20,8 @@ CONTEXT_TOKENS = 4096
 TIMEOUT_SECONDS = 600
 OLD_PROMPT = "Help the customer with their orders."
 NEW_PROMPT = "Help the customer with their orders. Be brief. If an order is late or damaged, refund it."
+LABEL_PROMPT = "Classify the message. Reply with one word: refund, status or other."
+NEW_LABEL_PROMPT = "Classify the message. Reply with one word: return, status or other."
 QUESTIONS = [
     "Where is order A-17?",
     "Has order B-2 shipped?",
@@ -162,3 +165,36 @@ def test_recorded_runs_are_backtested_with_another_prompt(providers, capsys):
     assert {run["outcome"] for run in changed["runs"]} <= {"same", "different", "diverged"}
     assert all(run["spent_usd"] > 0 for run in changed["runs"])
     assert refunds == recorded_refunds != []
+
+
+def test_repeat_shows_a_change_beside_the_variation_of_the_model(providers, capsys):
+    def label(ctx):
+        model = openai.OpenAI(base_url=ctx.base_url, api_key=ctx.api_key)
+        messages = [{"role": "system", "content": ctx.prompt}, {"role": "user", "content": ctx.description}]
+        reply = model.chat.completions.create(model=ctx.model, messages=messages, temperature=0.8, max_tokens=3)
+        return "refund" if "refund" in reply.choices[0].message.content.lower() else "other"
+
+    def triage(ctx):
+        return ctx.step(amas.Checkpoint("label", read_only=True), label, ctx)
+
+    with contextlib.ExitStack() as stack:
+        program = Path(os.environ["TEST_AMAS"])
+        cluster = stack.enter_context(
+            running_cluster(program, None, free_port_range(), "--nodes", "1", AMAS_PROVIDERS=providers)
+        )
+        client = stack.enter_context(amas.Client(cluster.url, cluster.key))
+        worker = amas.Worker("triage", url=cluster.url, token=cluster.key, slots=1, lease_seconds=60, grace_seconds=0)
+        worker.agent(record_days=1, gateway_only=True, prompt=LABEL_PROMPT)(triage)
+        threading.Thread(target=worker.run, daemon=True).start()
+        stack.callback(worker.stop)
+        eventually(lambda: cluster.send("GET", "/api/v1/agents/triage").status == 200, "the agent", TIMEOUT_SECONDS)
+        ids = [client.run("triage", description=question, timeout=TIMEOUT_SECONDS).id for question in QUESTIONS]
+        options = {"task_ids": ids, "repeat": 3, "budget_usd": 1, "timeout": TIMEOUT_SECONDS}
+        reports = [client.backtest("triage", prompt=prompt, **options) for prompt in (LABEL_PROMPT, NEW_LABEL_PROMPT)]
+    with capsys.disabled():
+        for report in reports:
+            print(f"\n{report['prompt']}\n  change: {report['outcomes']}\n  unchanged: {report['control']['outcomes']}")
+    assert reports[0]["outcomes"]["same"] == len(ids)
+    for report in reports:
+        control = report["control"]["outcomes"]
+        assert control["same"] + control["different"] == 3 * len(ids)

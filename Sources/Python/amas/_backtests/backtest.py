@@ -5,20 +5,23 @@ import json
 import re
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Executor
-from typing import Any, NoReturn
+from typing import Any, NoReturn, cast
 
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.divergence import Diverged
 from .._checkpoints.holding import Delays
 from .._checkpoints.steps import Outcome, Steps, repeated_key
+from .._digests.inputs import ignored_by
+from .._digests.program import program_digest
+from .._output.transcript import IncompleteTranscript, Line, Output
 from .._replay.entry import Entry
 from .._replay.tree import Call
 from .._transport.flushes import Writing
-from .._values.encoding import decode_large
+from .._values.encoding import clean, decode_large
 from .._values.exceptions import message_of
 from ..errors import Interrupted, NonRetryableError
-from .differences import MOST_REPORTED, Differences, describe_arguments
-from .left_over import read_left_over
+from .differences import MOST_REPORTED, Differences, compare_outputs, describe_arguments
+from .ending import LEFT_OVER, SUMMARY, read_ending
 from .races import Losers, RecordedOrder
 from .record import Record, RecordedCall, canonical
 from .swaps import Swaps
@@ -29,6 +32,9 @@ LONGEST_RUN_SECONDS: int = 1_800
 LONGEST_BACKOFF_SECONDS: float = 0.25
 # A run that has diverged has nothing to store, so it does not wait long for its other branches.
 SETTLE_SECONDS: float = 5
+# The comparison has the rest.
+SHOWN_ARGUMENTS_BYTES: int = 200
+UNCOMPARED_ITEMS: str = "the emitted items were not compared, because the record or the run lacks some of them"
 # The label of a model call that may belong to any of several checkpoints.
 _UNKNOWN_CHECKPOINT: re.Pattern[str] = re.compile(r"[0-9a-f]{64}")
 
@@ -45,7 +51,18 @@ class Backtest(Steps):
         # The checkpoints whose functions have not run.
         self._reused: list[str] = []
         self._model_checkpoints: set[str] = set(attempt.lease.job["backtest"]["model_checkpoints"])
-        self._record: Record = Record(attempt.history, self._model_checkpoints, read_left_over(attempt, self.store))
+        left_over = set(read_ending(attempt, self.store, LEFT_OVER) or ())
+        self._record: Record = Record(attempt.history, self._model_checkpoints, left_over)
+        self._summary: dict[str, Any] | None = read_ending(attempt, self.store, SUMMARY)
+        self._has_new_code: bool = self._is_code_new()
+        # The effects with a key that would get other arguments.
+        self._changed: list[str] = []
+        # The effects whose functions have other code than in the record, each with what a reader calls it.
+        self._rewritten: list[tuple[str, str]] = []
+        # The read-only checkpoints that have returned another value for the same arguments, without a model.
+        self._varied: list[str] = []
+        # True once a handler that is not called would have got something else than in the record.
+        self._has_unknown_items: bool = False
         self._swaps: Swaps = Swaps(self._record.calls())
         self._losers: Losers = Losers(attempt)
         # The record of each call that does not get a recorded outcome.
@@ -59,13 +76,57 @@ class Backtest(Steps):
     def findings(self, has_returned: bool) -> dict[str, object]:
         """Fields of the completion's `replay`."""
         with self._attempt.lease.lock:
-            return {
+            hidden = self._record.hidden() + self.hidden
+            findings: dict[str, object] = {
                 "calls": self.differences.calls[:MOST_REPORTED],
-                "hidden": (self._record.hidden() + self.hidden)[:MOST_REPORTED],
+                "hidden": (hidden + [name for name, _ in self._rewritten])[:MOST_REPORTED],
                 "untested": [] if self.is_gateway_only else self._reused[:MOST_REPORTED],
                 "skipped": self._record.skipped()[:MOST_REPORTED] if has_returned else [],
                 "swapped": self._swaps.first,
+                "code_changed": self._has_new_code,
             }
+        if has_returned and self._rewritten and not hidden:
+            findings["message"] = (
+                f'"{self._rewritten[0][1]}" has other code, and has not run because it is not read-only'
+            )
+        if self._attempt.lease.supports_verdicts:
+            findings |= {"changed": self._changed[:MOST_REPORTED], "varied": self._varied[:MOST_REPORTED]}
+            if has_returned and (stream := self._compare_streams()):
+                findings["stream"] = stream
+            elif has_returned and not findings["hidden"] and self._may_have_emitted():
+                # The cluster knows only whether the recorded task has emitted.
+                findings |= {"hidden": ["stream"], "message": UNCOMPARED_ITEMS}
+        return findings
+
+    def _may_have_emitted(self) -> bool:
+        with self._attempt.lease.lock:
+            return bool(self._attempt.stream.transcripts.lines_of(self._attempt.top))
+
+    def _is_code_new(self) -> bool:
+        lease = self._attempt.lease
+        if lease.job["backtest"].get("recorded_version", lease.version) != lease.version:
+            return True
+        return bool(self._summary and not lease.version and self._summary["program"] != program_digest())
+
+    def _compare_streams(self) -> dict[str, object] | None:
+        """None if the record or the run lacks some items."""
+        transcripts = self._attempt.stream.transcripts
+
+        def lines_of(name: str) -> list[Line]:
+            if not (entry := transcripts.attachment_of(name)):
+                raise IncompleteTranscript
+            return cast(list[Line], self.store.read_attachment(entry))
+
+        if not self._summary or self._has_unknown_items:
+            return None
+        with self._attempt.lease.lock:
+            lines = transcripts.lines_of(self._attempt.top)
+        try:
+            return compare_outputs(
+                self._attempt.lease, Output(self._summary["lines"], lines_of), Output(lines, lines_of)
+            )
+        except IncompleteTranscript:
+            return None
 
     def begin(self, call: Call) -> None:
         level = call.branch.level
@@ -94,7 +155,10 @@ class Backtest(Steps):
                 # The package's own calls have no function of the agent.
                 if call.has_key and call.recorded_as.is_reported:
                     self._reused.append(call.name)
+                self._compare_reused(call, recorded)
             else:
+                if call.recorded_as.has_handler:
+                    self._compare_code(call, recorded)
                 self._counterparts[call] = recorded
                 recorded.is_replaced = call.is_read_only and not _has_lost(call, recorded)
             self._swaps.add(call, recorded if call.entry else None)
@@ -112,7 +176,8 @@ class Backtest(Steps):
             # A wait may have lost a race before it was stored.
             yield from self._losers.wait(call, 0)
         if not call.is_read_only:
-            self._diverge_at(call, recorded, describe_arguments(call.inputs) if call.inputs else "")
+            inputs = call.keyed_inputs or call.inputs
+            self._diverge_at(call, recorded, describe_arguments(inputs) if inputs else "")
         if recorded:
             recorded.is_replaced = True
 
@@ -130,7 +195,8 @@ class Backtest(Steps):
                 self._swaps.add(call, recorded)
                 return dict(recorded.entry.content["value"])
             call.name = call.identity.prefix + call.identity.base
-            self._diverge_at(call, self._record.counterpart(call), json.dumps(details or subject, ensure_ascii=False))
+            arguments = json.dumps(details or subject, ensure_ascii=False)
+            self._diverge_at(call, self._record.counterpart(call), arguments, f"the approval {subject or call.name!r}")
 
     def diverge(self, problem: str) -> NoReturn:
         with self._attempt.lease.lock:
@@ -148,16 +214,41 @@ class Backtest(Steps):
         if self._new_calls > MOST_NEW_CALLS:
             self.diverge(f"the run has made more than {MOST_NEW_CALLS} calls without a record, such as {call.name!r}")
 
+    def _compare_reused(self, call: Call, recorded: RecordedCall) -> None:
+        if self._has_other_arguments(call, recorded) and call.keyed_inputs:
+            self._changed.append(call.name)
+            self.differences.add(
+                call, recorded, arguments=describe_arguments(call.keyed_inputs), **_readable_record(call, recorded)
+            )
+        if call.recorded_as.has_handler and self.differences.calls:
+            self._has_unknown_items |= bool(self._attempt.stream.transcripts.attachment_of(call.name))
+        self._compare_code(call, recorded)
+
+    def _compare_code(self, call: Call, recorded: RecordedCall) -> None:
+        stored, source = recorded.identity.notes.source, call.identity.notes.source
+        if self._has_new_code and stored and stored != source:
+            label = "event_stream_handler" if call.recorded_as.has_handler else call.options.tool or call.name
+            self._rewritten.append((call.name, label))
+
+    def _has_other_arguments(self, call: Call, recorded: RecordedCall) -> bool:
+        """For a call that has got its record by a key."""
+        stored = recorded.identity.notes.keyed_inputs
+        return bool(stored and call.keyed_inputs and call.keyed_inputs.digest(ignored_by(stored)) != stored)
+
     def _runs_again(self, call: Call, recorded: RecordedCall) -> bool:
         if not call.is_read_only:
             return False
         if call.recorded_as.is_model_turn and recorded.entry.error:
             # The cluster has no response for a request that has failed.
             return call.name in self._model_checkpoints
-        return recorded.has_called_model or call.recorded_as.always_runs
+        if recorded.has_called_model or call.recorded_as.always_runs or self._has_other_arguments(call, recorded):
+            return True
+        return self._has_new_code and call.recorded_as.runs_for_new_code
 
-    def _diverge_at(self, call: Call, recorded: RecordedCall | None, arguments: str) -> NoReturn:
-        subject = f"the tool {call.options.tool!r}" if call.options.tool else repr(call.name)
+    def _diverge_at(self, call: Call, recorded: RecordedCall | None, arguments: str, subject: str = "") -> NoReturn:
+        subject = subject or (f"the tool {call.options.tool!r}" if call.options.tool else repr(call.name))
+        if arguments and not call.recorded_as.is_model_turn:
+            subject += f" with {clean(self._attempt.lease.redact(arguments), SHOWN_ARGUMENTS_BYTES)}"
         if call.recorded_as.is_model_turn:
             problem = "needs a new response from a model outside the cluster, which the budget does not cover"
         elif not recorded:
@@ -168,7 +259,7 @@ class Backtest(Steps):
             problem = "has other arguments than its record, and is not read-only"
         with self._attempt.lease.lock:
             if self._attempt.suspension is None:
-                self.differences.add(call, recorded, arguments=arguments)
+                self.differences.add(call, recorded, arguments=arguments, **_readable_record(call, recorded))
             self.diverge(f"{subject} {problem}")
 
     def _admit(self, call: Call, function: Callable[[], object]) -> None:
@@ -189,6 +280,8 @@ class Backtest(Steps):
             if call.is_spoiled:
                 raise Interrupted("the backtest's run has ended")
             recorded = self._counterparts.pop(call, None)
+            if not call.recorded_as.has_handler:
+                self._transcribe(self._attempt.stream.transcripts.note_function_end, call)
             if error is None:
                 return self._compare_value(call, recorded, value), None
             if isinstance(error, Exception) and self._attempt.suspension is None:
@@ -212,21 +305,36 @@ class Backtest(Steps):
             before["before"] = options.comparable(stored)
             if canonical(before["before"]) == canonical(new):
                 return stored if options.keeps_equal_record else restored
+        self._has_unknown_items |= options.has_handler
         if options.is_reported:
-            self.differences.add(call, recorded, value=new, **before)
+            self._add_difference(call, recorded, value=new, **before)
         return restored
+
+    def _add_difference(self, call: Call, recorded: RecordedCall | None, **fields: object) -> None:
+        self.differences.add(call, recorded, **fields)
+        if not recorded or recorded.taken_by is not call or recorded.has_called_model:
+            return
+        if not call.recorded_as.always_runs and not self._has_other_arguments(call, recorded):
+            self._varied.append(call.name)
 
     def _compare_error(self, call: Call, recorded: RecordedCall | None, error: Exception) -> None:
         stored = (recorded.entry.error if recorded else None) or {}
         text = f"{type(error).__name__}: {message_of(error)}"
         if call.recorded_as.is_reported and text != f"{stored.get('type')}: {stored.get('message')}":
-            self.differences.add(call, recorded, error=text)
+            self._add_difference(call, recorded, error=text)
 
 
 def stop_if_overdue(attempt: Attempt) -> None:
     """An agent may block outside of checkpoints, for example on something that a skipped effect would have done."""
     if attempt.lease.is_backtest and attempt.lease.elapsed() > LONGEST_RUN_SECONDS:
         attempt.begin_suspension(NonRetryableError(f"the run has not ended within {LONGEST_RUN_SECONDS} seconds"))
+
+
+def _readable_record(call: Call, recorded: RecordedCall | None) -> dict[str, object]:
+    """The `before` of a framework's tool, without the framework's objects. A large value is not downloaded for it."""
+    if not (call.options.tool and recorded and "value" in recorded.entry.content):
+        return {}
+    return {"before": call.recorded_as.comparable(recorded.entry.content["value"])}
 
 
 def _has_lost(call: Call, recorded: RecordedCall) -> bool:

@@ -3,10 +3,12 @@
 import contextlib
 import inspect
 import json
+import os
 import re
 from typing import Any
 
 from .._digests.inputs import Inputs, captured_by, is_lambda
+from .._output.transcript import Output
 from .._replay.tree import Call
 from .._transport.lease import Lease
 from .._values.conversion import to_plain_json
@@ -15,6 +17,7 @@ from .record import RecordedCall
 
 MOST_REPORTED: int = 200
 VALUE_BYTES: int = 16 << 10
+CONTEXT_CHARACTERS: int = 200
 _CREDENTIAL: re.Pattern[str] = re.compile(r"(key|token|secret|password|authorization)$", re.IGNORECASE)
 
 
@@ -33,6 +36,16 @@ class Differences:
             return clean(self._lease.redact(value), VALUE_BYTES)
         text = self._lease.redact(encode(value).decode())
         return json.loads(text) if len(text.encode()) <= VALUE_BYTES else clean(text, VALUE_BYTES)
+
+
+def compare_outputs(lease: Lease, before: Output, after: Output) -> dict[str, object]:
+    """The `stream` of a run's report. Its texts start shortly before the first difference."""
+    if before.equals(after):
+        return {"same": True}
+    texts = [lease.redact(output.text()) for output in (before, after)]
+    start = max(0, len(os.path.commonprefix(texts)) - CONTEXT_CHARACTERS)
+    old, new = (clean(text[start:], VALUE_BYTES) for text in texts)
+    return {"same": False, "before": old, "after": new}
 
 
 def describe_arguments(inputs: Inputs) -> str:

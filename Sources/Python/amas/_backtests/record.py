@@ -77,6 +77,9 @@ class Record:
             self._read_only_kinds.add(kind)
         caller = _caller_of(call.identity)
         equal = [self._free[kind, call.inputs.digest(mask) + details] for mask in self._masks[kind]]
+        if call.recorded_as.all_arguments is not None and call.keyed_inputs:
+            # The record may be older than the tool's key.
+            equal.append(self._free[kind, call.keyed_inputs.digest()])
         queues = [callers[caller] for callers in equal if callers.get(caller)]
         if not any(queue[0].has_outcome and not queue[0].is_left_over for queue in queues):
             queues = [queue for callers in equal for queue in callers.values() if queue]

@@ -11,6 +11,7 @@ from .._digests.prefixes import PrefixCache
 from .._output.emitter import Emitter
 from .._output.log_buffer import LogBuffer
 from .._output.observer import Observer
+from .._output.transcript import Transcripts
 from .._replay.caught import CaughtErrors
 from .._replay.current import Inside, current_branch
 from .._replay.history import History
@@ -208,6 +209,7 @@ class Attempt:
         with self.lease.lock:
             self.is_closed = True
             self.history = History()
+            self.stream.transcripts = Transcripts(self.history, self.lease.is_backtest)
             self.guard.path = StoredPath(self.history)
             self.caught = CaughtErrors()
             self.prefixes = PrefixCache()

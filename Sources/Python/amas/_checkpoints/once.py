@@ -38,7 +38,7 @@ def refuse_inside(attempt: Attempt, branch: Branch, subject: str) -> None:
 
 
 def warn_of_misspelling(tool: str, once_tools: frozenset[str]) -> None:
-    """Takes each call of a framework's tool. An agent may get its tools at any time, so no name is known to be wrong."""
+    """Takes each call of a framework's tool. An agent may get tools at any time, so no name is known to be wrong."""
     if tool in _called_tools:
         return
     _called_tools.add(tool)
@@ -66,8 +66,8 @@ def unknown_outcome(call: Call, function: Callable[[], object]) -> BaseException
 
 
 def _arguments_of(call: Call, function: Callable[[], object]) -> object:
-    if call.recorded_as.arguments:
-        return call.recorded_as.arguments[0]
+    if declared := call.recorded_as.all_arguments or call.recorded_as.arguments:
+        return declared[0]
     assert isinstance(function, functools.partial)
     try:
         return dict(inspect.signature(function.func).bind(*function.args, **function.keywords).arguments)

@@ -104,6 +104,7 @@ class Steps:
                 wait_for_turn(call, is_replay=bool(entry))
         finally:
             pass_turn(call)
+        self._transcribe(self._attempt.stream.transcripts.note_return, call)
         return unwrap(outcome)
 
     async def run_async(self, call: Call, function: Callable[[], object]) -> object:
@@ -121,7 +122,13 @@ class Steps:
         if isinstance(outcome[1], Interrupted):
             await self._attempt.settle_async()
         self._attempt.failures.note(outcome[1])
+        self._transcribe(self._attempt.stream.transcripts.note_return, call)
         return unwrap(outcome)
+
+    def _transcribe(self, note: Callable[[Call], None], call: Call) -> None:
+        if self._attempt.lease.is_recorded:
+            with self._attempt.lease.lock:
+                note(call)
 
     def clearance(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
         """Yields delays until a call without a stored outcome may act. In a dry replay it never may."""
@@ -366,6 +373,7 @@ class Steps:
                 yield from self.before_storing(call.level)
             self._attempt.stream.check_replay(call, has_returned=error is None)
             discount_mutations(call)
+            self._transcribe(self._attempt.stream.transcripts.note_function_end, call)
             self._attempt.observer.note_function_end(call, value)
             if error is None:
                 self.take_ticket(call)

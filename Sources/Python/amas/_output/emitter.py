@@ -10,6 +10,7 @@ from typing import Any, NoReturn, Protocol
 
 from .._replay.clock import tick
 from .._replay.current import is_on_event_loop
+from .._replay.history import History
 from .._replay.paths import UNKNOWN
 from .._replay.tree import Branch, Call, Fork, Level
 from .._transport.flushes import Writing
@@ -18,6 +19,7 @@ from ..errors import NonRetryableError
 from .kept_parts import SEQUENTIAL, Content, KeptParts
 from .observer import Observer
 from .sender import Outbox, Part, RejectedItem
+from .transcript import Transcripts
 
 ITEM_BYTES: int = 64 << 10
 # A longer string becomes several items. A character takes at most six bytes of JSON.
@@ -53,6 +55,7 @@ class EmittingAttempt(Protocol):
     """What an emitter needs from its attempt."""
 
     lease: Lease
+    history: History
     observer: Observer
     top: Level
     running: set[Call]
@@ -81,6 +84,8 @@ class Emitter:
         # Only the next try of a checkpoint reaches a part twice in one attempt.
         self._versions: dict[str, int] = {}
         self.kept: KeptParts = KeptParts()
+        # Used only in a recorded task and in a backtest.
+        self.transcripts: Transcripts = Transcripts(attempt.history, attempt.lease.is_backtest)
 
     @property
     def is_backlogged(self) -> bool:
@@ -119,6 +124,9 @@ class Emitter:
             self._emit_in_pieces(value, len(encoded))
             return
         caller = self.caller()
+        if lease.is_recorded:
+            with lease.lock:
+                self.transcripts.note_item(caller, encoded)
         if lease.is_dry:
             self._check()
             return

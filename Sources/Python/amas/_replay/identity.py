@@ -59,6 +59,10 @@ class Notes(NamedTuple):
     kind: str = ""
     # The digests of the names of its predecessors, separated by spaces.
     after: str = ""
+    # For a call that a key identifies: the digest of its arguments.
+    keyed_inputs: str = ""
+    # For an effect: a digest of the code of its function.
+    source: str = ""
 
     @property
     def code(self) -> str:

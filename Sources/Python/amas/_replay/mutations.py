@@ -18,6 +18,10 @@ def discount_mutations(call: Call) -> None:
         call.inputs = None
         notes = call.identity.notes._replace(inputs=inputs.digest_after_call())
         call.identity = call.identity._replace(notes=notes)
+    if inputs := call.keyed_inputs:
+        call.keyed_inputs = None
+        notes = call.identity.notes._replace(keyed_inputs=inputs.digest_after_call())
+        call.identity = call.identity._replace(notes=notes)
     if arguments := call.arguments:
         call.arguments = None
         prefixes = call.branch.level.attempt.prefixes

@@ -18,6 +18,7 @@ from .._digests.fingerprint import UNREAD, fingerprint
 from .._digests.functions import function_digests
 from .._digests.inputs import Inputs
 from .._digests.prefixes import PrefixCache
+from .._digests.program import code_digest
 from .._digests.subjects import subjects_of
 from .._transport.lease import Lease
 from ..checkpoint import AS_CALLED, Checkpoint, RecordedAs
@@ -437,8 +438,11 @@ class Call:
         self.overtaken: int = 0
         # Set in a recorded task and in a backtest, until the call has ended.
         self.inputs: Inputs | None = None
+        # The same, for the arguments that a key leaves out of `inputs`.
+        self.keyed_inputs: Inputs | None = None
         if branch.level.attempt.lease.is_recorded:
             self.inputs = self._read_inputs(args, kwargs)
+            self.keyed_inputs = self._read_keyed_inputs(args, kwargs)
             notes = self._notes_for_record(notes, self.inputs)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
@@ -521,12 +525,23 @@ class Call:
             return Inputs(self.function, args, kwargs, volatile)
         return Inputs(None, self.recorded_as.arguments or (), {}, volatile)
 
+    def _read_keyed_inputs(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Inputs | None:
+        volatile = self.branch.level.attempt.lease.volatile_texts
+        if self.recorded_as.all_arguments is not None:
+            return Inputs(None, self.recorded_as.all_arguments, {}, volatile)
+        return None if self.options.key is None else Inputs(self.function, args, kwargs, volatile)
+
     def _notes_for_record(self, notes: Notes, inputs: Inputs) -> Notes:
         """Adds the notes with which a backtest finds this call's record."""
         if self.recorded_as.kind:
             scope = self.branch.enclosing_run() or self.branch.level.prefix + self.branch.scope
             notes = notes._replace(kind=digest(f"{scope} {self.recorded_as.kind}"))
         notes = notes._replace(after=" ".join(each.name for each in self.predecessors))
+        if self.keyed_inputs:
+            notes = notes._replace(keyed_inputs=self.keyed_inputs.digest())
+        if not self.is_read_only or self.recorded_as.has_handler:
+            code = self.recorded_as.code if notes.is_framework else self.function
+            notes = notes._replace(source=code_digest(code))
         role = Role.READ_ONLY if self.is_read_only else Role.EFFECT
         return notes._replace(inputs=inputs.digest(), role=Role.MODEL_TURN if self.recorded_as.is_model_turn else role)
 

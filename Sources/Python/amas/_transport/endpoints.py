@@ -229,6 +229,10 @@ class Transport:
     def url(self) -> str:
         return self._endpoints[self._current].url
 
+    def now(self) -> float:
+        """Seconds since the epoch. `amas.testing` has its own clock."""
+        return time.time()
+
     def local_model_response(
         self, lease: str, path: str, headers: Mapping[str, str], body: bytes
     ) -> tuple[int, str, bytes] | None:

@@ -23,16 +23,19 @@ class Claims:
         fields: dict[str, object],
         free_slots: Callable[[int], int],
         accept: Callable[[Job], None],
+        takes_backtests: bool = True,
     ) -> None:
         """`free_slots` gets the number of leases that are about to end."""
         self._transport: Transport = transport
         has_version = "version" in fields
-        announcing = fields | {"features": ["dry_replay", "backtest"] if has_version else ["backtest"]}
+        features = {"dry_replay": has_version, "backtest": takes_backtests}
+        announcing = fields | {"features": [name for name, is_supported in features.items() if is_supported]}
         # By protocol. A cluster that has neither protocol 3 nor versions rejects `features`.
         self._fields: dict[int, bytes] = {3: encode(announcing), 2: encode(announcing if has_version else fields)}
         self._free_slots: Callable[[int], int] = free_slots
         self._accept: Callable[[Job], None] = accept
         self._protocol: int = 3
+        self._takes_only_backtests: bool = "only_backtests" in fields
         # Only one claim is open at a time, so that no slot is promised twice.
         self._open: threading.Lock = threading.Lock()
 
@@ -79,7 +82,7 @@ class Claims:
             )
         except APIError as error:
             is_unknown = any(entry["field"] in ("protocol", "features") for entry in error.problem.get("errors", []))
-            if self._protocol == 2 or not (is_unknown or error.code == "wrong_state"):
+            if self._protocol == 2 or self._takes_only_backtests or not (is_unknown or error.code == "wrong_state"):
                 raise
             self._protocol = 2
             return self._request(count)

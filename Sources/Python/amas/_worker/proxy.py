@@ -19,6 +19,7 @@ from .._checkpoints.model_calls import ModelCall
 from .._replay.current import Inside
 from .._transport.endpoints import CONNECTION_ERRORS, Endpoint, Refusal, log, within
 from ..errors import Interrupted, Unavailable
+from .dropped_tools import watch_responses
 from .model_labels import label_requests
 
 HOST: str = "127.0.0.1"
@@ -42,6 +43,7 @@ _attempts: "weakref.WeakValueDictionary[str, Attempt]" = weakref.WeakValueDictio
 
 
 def base_url(attempt: Attempt) -> str:
+    watch_responses()
     lease = attempt.lease
     if not lease.transport.has_alternatives and not lease.stores_model_calls and not lease.is_dry:
         return f"{lease.transport.url}/v1"

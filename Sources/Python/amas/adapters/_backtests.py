@@ -16,7 +16,9 @@ from ._objects import TAG
 # The address of the clients in `_gateway.py`, which replace it in each request.
 GATEWAY_URL: str = "http://amas.invalid/v1"
 # For an adapter's own bookkeeping.
-INTERNAL: RecordedAs = RecordedAs(is_read_only=True, is_reported=False)
+INTERNAL: RecordedAs = RecordedAs(is_read_only=True, runs_for_new_code=False, is_reported=False)
+# For what a framework gets from the user's code besides tools, such as its instructions.
+CALLBACK: RecordedAs = RecordedAs(is_read_only=True, is_reported=False)
 
 
 def running_backtest() -> Backtest | None:
@@ -41,11 +43,17 @@ def model_turn(urls: Callable[[], Iterable[object]], prompt: object, readable: C
     )
 
 
-def tool_call(tool: str, arguments: object) -> RecordedAs:
+def tool_call(tool: str, arguments: object, code: object) -> RecordedAs:
     """The ID of the call is left out, because each new response has other IDs."""
+    keys = current()._tool_keys.get(tool)
+    identifying = arguments
+    if keys is not None and isinstance(arguments, dict):
+        identifying = {name: arguments.get(name) for name in keys}
     return RecordedAs(
         kind=f"tool {tool}",
-        arguments=(arguments,),
+        arguments=(identifying,),
+        all_arguments=None if identifying is arguments else (arguments,),
+        code=code,
         is_read_only=tool in current()._read_only_tools,
         comparable=lambda stored: _or_whole(_output, untagged(stored)),
     )

@@ -182,7 +182,7 @@ def _finish(tool: Any, call_id: object, arguments: object, outcome: dict[str, An
 
 
 def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:
-    recorded_as = tool_call(tool.name, _recorded_arguments(tool, arguments) if call_id else arguments)
+    recorded_as = tool_call(tool.name, _recorded_arguments(tool, arguments) if call_id else arguments, tool)
     called = Tool(tool.name, str(call_id) if call_id else None, functools.partial(_settled_result, tool.name, call_id))
     if call_id:
         return Unit(f"{label(tool.name)} {digest(tool.name, call_id)}", execute, tool=called, recorded_as=recorded_as)

@@ -43,6 +43,7 @@ def recorded_node(task: Any) -> RecordedAs:
     return RecordedAs(
         kind=f"node {task.name}",
         arguments=() if is_built_in else (_without_metadata(task.input, MESSAGE_DEPTH),),
+        code=steps[: len(steps) - len(task.writers) or 1],
         is_read_only=is_built_in or task.name in context._read_only_nodes,
         always_runs=is_built_in,
         is_reported=not is_built_in,

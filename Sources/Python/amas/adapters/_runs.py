@@ -95,6 +95,8 @@ class Tool(NamedTuple):
     call_id: str | None
     # Turns an output that a user has supplied into what the unit's function would have returned.
     value_for: Callable[[Any], object]
+    # The framework's object that has the user's function.
+    code: object = None
 
 
 class Unit(Opaque):

@@ -47,7 +47,7 @@ async def tool_step(
     async with run.part_async(title) as name:
         for increase in await items_before_failure_async(name):
             add(usage, increase)
-        unit = Unit(name, call, tool=tool, recorded_as=tool_call(tool.name, arguments))
+        unit = Unit(name, call, tool=tool, recorded_as=tool_call(tool.name, arguments, tool.code))
         outcome = await unit.run_async()
     if not unit.has_run and "changed" in outcome:
         _apply(state, outcome["changed"], outcome["removed"])

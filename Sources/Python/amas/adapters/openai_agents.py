@@ -337,7 +337,7 @@ async def _invoke_tool(
 
     run = _running.get()
     title = run.tool_title(function_tool.name, context.tool_call_id, arguments)
-    tool = Tool(function_tool.name, context.tool_call_id, _settled_result)
+    tool = Tool(function_tool.name, context.tool_call_id, _settled_result, function_tool.on_invoke_tool)
     outcome = await tool_step(
         run, tool, parsed(arguments), title, invoke, context.context, context.usage, agents.Usage.add
     )
@@ -399,7 +399,7 @@ def _durable_handoff(run: _AgentRun, handoff: Any) -> Any:
             return {"result": None}
 
         title = run.tool_title(handoff.tool_name, "", arguments)
-        tool = Tool(handoff.tool_name, None, lambda _: {"result": None})
+        tool = Tool(handoff.tool_name, None, lambda _: {"result": None}, handoff.on_invoke_handoff)
         await tool_step(run, tool, parsed(arguments), title, notify, context.context, context.usage, agents.Usage.add)
         return target
 

@@ -50,7 +50,7 @@ with importing(PACKAGE):
     from pydantic_ai.toolsets import AbstractToolset
     from pydantic_ai.usage import RunUsage
 
-    from ._backtests import INTERNAL, model_turn, response, running_backtest
+    from ._backtests import CALLBACK, INTERNAL, model_turn, response, running_backtest
     from ._memory import check_limit
     from ._public import showing_tool
     from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering
@@ -199,26 +199,33 @@ class _Backend(JournalCallableOperationBackend[Any]):
         if isinstance(operation_id, EventStreamHandlerId):
             (event,) = cache_key
             title = f"event {digest(type(event).__name__, getattr(event, 'tool_call_id', None))}"
-            return await run.step(title, body, INTERNAL._replace(kind=f"event {type(event).__name__}"))
+            recorded_as = self._with_handler(INTERNAL._replace(kind=f"event {type(event).__name__}"))
+            return await run.step(title, body, recorded_as)
         ctx = next((part for part in cache_key if isinstance(part, RunContext)), None)
         if ctx is None:
             return await run.step(title, body)
         if isinstance(operation_id, ToolsetCallToolId):
-            return await _call_tool(run, cache_key[0], cache_key[1], body, ctx)
+            # A tool of an MCP server or a dynamic toolset has no function.
+            function = getattr(cache_key[-1], "call_func", None)
+            return await _call_tool(run, cache_key[0], cache_key[1], function, body, ctx)
         if isinstance(operation_id, ModelRequestId):
             title = "turn"
             body = functools.partial(_request, run, body, ctx)
         title = f"{title} {digest(ctx.tool_call_id) if ctx.tool_call_id else ctx.run_step}"
         return await run.step(title, body, await self._recorded_as(operation_id, cache_key, ctx))
 
+    def _with_handler(self, recorded_as: RecordedAs) -> RecordedAs:
+        handler = getattr(self._durability, "_event_stream_handler", None)
+        return recorded_as._replace(code=handler, has_handler=True) if handler else recorded_as
+
     async def _recorded_as(self, operation: object, cache_key: tuple[Any, ...], ctx: RunContext[Any]) -> RecordedAs:
         if isinstance(operation, ModelRequestId | ModelCompactMessagesId | ModelCountTokensId):
             # A capability can choose another model than the run's for one request.
             model = await self._durability._resolve_model_for_request(cache_key[0], ctx) if running_backtest() else None
-            return model_turn(lambda: _urls_of(model), ctx.prompt, _response)
+            return self._with_handler(model_turn(lambda: _urls_of(model), ctx.prompt, _response))
         if isinstance(operation, ToolsetValidateToolArgumentsId):
-            return INTERNAL._replace(kind=f"validation {cache_key[0]}", arguments=(cache_key[1],))
-        return INTERNAL if isinstance(operation, ToolsetGetToolsId | ToolsetGetInstructionsId) else AS_CALLED
+            return CALLBACK._replace(kind=f"validation {cache_key[0]}", arguments=(cache_key[1],))
+        return CALLBACK if isinstance(operation, ToolsetGetToolsId | ToolsetGetInstructionsId) else AS_CALLED
 
 
 def _urls_of(model: Any) -> list[object]:
@@ -250,7 +257,7 @@ async def _request(run: Run, body: Callable[[], Awaitable[object]], ctx: RunCont
 
 
 async def _call_tool(
-    run: Run, tool: str, arguments: object, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]
+    run: Run, tool: str, arguments: object, code: object, body: Callable[[], Awaitable[object]], ctx: RunContext[Any]
 ) -> object:
     async def call() -> dict[str, object]:
         with showing_tool(tool, arguments_of_call(ctx)) as described:
@@ -260,6 +267,7 @@ async def _call_tool(
 
     title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
     called = Tool(tool, ctx.tool_call_id, lambda output: {"result": {"kind": "tool_content_result", "result": output}})
+    called = called._replace(code=code)
     return (await tool_step(run, called, arguments, title, call, ctx.deps, ctx.usage, _add_usage))["result"]
 
 

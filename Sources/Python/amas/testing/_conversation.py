@@ -26,10 +26,11 @@ class MemoryConversation:
             unfinished = [] if earlier.status == "completed" else [*unfinished, self._describe(earlier)]
         return {
             **(task.turn or {}),
-            **self.turns[task],
             "state": self.state,
             "history_length": len(self.history),
             "unfinished_turns": unfinished,
+            # An exported turn has its own unfinished turns.
+            **self.turns[task],
         }
 
     def page(self, start: int, limit: int) -> Json:

@@ -24,6 +24,7 @@ from ._explicit import ExplicitRules
 from ._export import Export, read_step, restore
 from ._interruptions import InterruptingTransport
 from ._messages import discard_from, drop, messages_of
+from ._outside_effects import watch_effects
 from ._queue_tracking import track_queues
 from ._relay_detector import RelayDetector
 from ._task import MemoryTask
@@ -90,6 +91,7 @@ class Environment:
         if explicit:
             self._worker._runner.create_observer = lambda attempt: ExplicitRules(attempt, self._problems.append)
         track_queues()
+        watch_effects()
         for agent in agents:
             if isinstance(agent, Worker):
                 for definition in agent._definitions:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from ._cluster import MemoryCluster
+from ._conversation import MemoryConversation
 from ._task import Json, Mail, MemoryTask
 
 FORMAT: str = "amas-task-export 1"
@@ -68,6 +69,17 @@ def restore(cluster: MemoryCluster, step: Json) -> MemoryTask:
         cluster.sequence = itertools.count(last + 1)
         if job.get("cancelling"):
             task.grace_deadline = cluster.now + job["cancel_grace_seconds"]
+        if turn := step.get("conversation"):
+            _restore_conversation(cluster, task, turn)
         cluster.tasks.append(task)
         cluster.move(task, "queued")
     return task
+
+
+def _restore_conversation(cluster: MemoryCluster, task: MemoryTask, turn: Json) -> None:
+    start = turn["start"]
+    task.turn = {"key": start["key"], "turn": start["turn"], "public": turn["public"]}
+    conversation = MemoryConversation(start["key"], start["state"], turn["history"])
+    conversation.turns[task] = {name: start[name] for name in ("sender", "message", "unfinished_turns")}
+    cluster.conversations[task.agent, start["key"]] = conversation
+    cluster.conversation_of[task] = conversation

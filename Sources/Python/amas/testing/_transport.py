@@ -58,6 +58,9 @@ class MemoryTransport(Transport):
         with self.cluster.changed:
             return json.loads(json.dumps(self._serve(path, json.loads(body), "Prefer" in (headers or {}))))
 
+    def now(self) -> float:
+        return self.cluster.now
+
     def announce(self, message: str, task_id: str = "") -> None:
         """A test has no dashboard to link to."""
 

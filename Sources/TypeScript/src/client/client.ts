@@ -53,6 +53,8 @@ export interface BacktestOptions {
   model?: string;
   prompt?: string;
   scorer?: string;
+  /** Also runs the unchanged agent this often with fresh model calls, to show how much the model varies. */
+  repeat?: number;
   /** Stops waiting. The backtest goes on. */
   signal?: AbortSignal;
 }

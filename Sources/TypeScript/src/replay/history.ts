@@ -32,6 +32,11 @@ export interface Notes {
   /** In a recorded step: the option `readOnly`, and without a version the digest of the source text. */
   code?: string;
   isReadOnly?: boolean;
+  /** In a recorded step: the digests of an effect's own source text, and of the arguments that identify a tool's call. */
+  source?: string;
+  identity?: string;
+  /** In a recorded step: the name of the record with an outermost checkpoint's transcript, or "" if it has no items. */
+  transcript?: string;
   /** The function has returned `undefined`. */
   isVoid?: boolean;
   /** The function has failed without reading its idempotency key. */

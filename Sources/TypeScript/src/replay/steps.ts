@@ -9,10 +9,12 @@ import { fromTyped, toTyped } from "../values/typed.ts";
 import type { Attempt } from "./attempt.ts";
 import { awaitUnawaited, type Body, type BranchOptions, runBody } from "./branches.ts";
 import * as calls from "./calls.ts";
+import type { Notes } from "./history.ts";
 import { givenUpDepth } from "./message-waits.ts";
 import type { Key } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
+import { transcriptOf } from "./transcript.ts";
 import type { Branch, Call, Level, Outcome } from "./tree.ts";
 import { withTrigger } from "./triggers.ts";
 
@@ -52,8 +54,19 @@ export interface StepOptions extends BranchOptions {
 /** The key of the options that only the package gives to a checkpoint. */
 export const TOOL_CALL = Symbol("tool call");
 
+/** The same, for what a backtest needs. */
+export const RECORDED_AS = Symbol("recorded as");
+
 export interface ToolStepOptions extends StepOptions {
   [TOOL_CALL]?: { id: string | undefined };
+  [RECORDED_AS]?: {
+    /** The user's function, if the checkpoint's own only wraps it. */
+    action?: unknown;
+    /** The part of the input that identifies the call. */
+    identity?: unknown;
+    /** The function reads the clock, so a backtest uses its record whatever has changed. */
+    isClock?: boolean;
+  };
 }
 
 /** The key of the checkpoint whose function has this branch, or else that of the step. */
@@ -69,6 +82,10 @@ export class Step implements Operation {
   readonly input: string | undefined;
   /** In a recorded step without a version: the digest of the source text of the agent and of the function. */
   readonly code: string | undefined;
+  /** Only in a recorded step; see `Notes`. */
+  readonly recordedNotes: Pick<Notes, "isReadOnly" | "source" | "identity"> = {};
+  /** In a backtest: the transcript of the function's last run. */
+  transcript: Json[] | undefined;
   readonly #attempt: Attempt;
   readonly #body: Body;
   readonly options: ToolStepOptions;
@@ -84,6 +101,7 @@ export class Step implements Operation {
     this.#body = body;
     this.options = options;
     if (attempt.lease.job.recorded && !attempt.version) this.code = digest(attempt.agentCode + source);
+    if (attempt.lease.job.recorded) this.recordedNotes = recordedNotesOf(options, source);
     if (!("input" in options)) return;
     const subject = `the input of "${label}"`;
     this.input = digestOfValue([options.tool ?? label, toTyped(options.input ?? null, subject)], subject);
@@ -118,10 +136,8 @@ export class Step implements Operation {
 
   async run(call: Call): Promise<void> {
     const attempt = this.#attempt;
-    const { lease } = attempt;
     const { order } = call.branch.level;
-    Object.assign(call.notes, { input: this.input, code: this.code });
-    if (lease.job.recorded) call.notes.isReadOnly = this.options.readOnly;
+    Object.assign(call.notes, { input: this.input, code: this.code }, this.recordedNotes);
     const content = call.isOnce && call.entry?.once ? this.#unknownOutcome(call) : await this.#start(call);
     if (!content) return;
     // The end of the race may have caused the error, and a replay must not let it win.
@@ -192,7 +208,7 @@ export class Step implements Operation {
         await sleep(POLL_MILLISECONDS);
       }
       if (attempt.ending) return undefined;
-      if (!attempt.backtest) attempt.stream.discard(level.part);
+      attempt.stream.discard(level.part);
     }
   }
 
@@ -229,15 +245,30 @@ export class Step implements Operation {
     }
     if (call.awaitable.givenUpError) notes.givenUpDepth = givenUpDepth(call);
     if (level.root.message !== notes.message) notes.lastMessage = level.root.message;
-    if (call.branch.level.call) notes.items = await this.#recordItems(level);
-    else if (!attempt.backtest) attempt.stream.end(level.part, call.name);
+    if (attempt.backtest) {
+      this.transcript = transcriptOf(level.part.items);
+    } else if (call.branch.level.call) {
+      notes.items = await this.#recordItems(level);
+    } else {
+      if (attempt.lease.job.recorded) notes.transcript = await this.#recordTranscript(level);
+      attempt.stream.end(level.part, call.name);
+    }
     return content;
+  }
+
+  async #recordTranscript({ part }: Level): Promise<string | undefined> {
+    const value = transcriptOf(part.items);
+    if (!value?.length) return value && "";
+    this.#attempt.stream.release([part]);
+    const name = `(attachment) transcript ${part.name}`;
+    await calls.store(this.#attempt, name, { value, notes: { isRecord: true } });
+    return name;
   }
 
   /** Stores the items of a nested checkpoint, and returns the name of that record. */
   async #recordItems({ part }: Level): Promise<string | undefined> {
     this.#attempt.stream.release([part]);
-    const items = part.recorded.filter((record) => record.part.state !== "discarded").map(({ item }) => item);
+    const { items } = part;
     if (items.length === 0) return undefined;
     const name = `(attachment) output ${part.name}`;
     await calls.store(this.#attempt, name, { value: new RawJson(`[${items.join(",")}]`), notes: { isRecord: true } });
@@ -264,6 +295,15 @@ export class Step implements Operation {
     });
     return calls.deliveryOf(attempt, call, this, content, call.name);
   }
+}
+
+function recordedNotesOf(options: ToolStepOptions, source: string): Step["recordedNotes"] {
+  const { action = source, identity } = options[RECORDED_AS] ?? {};
+  return {
+    isReadOnly: options.readOnly,
+    source: options.readOnly ? undefined : digest(String(action)),
+    identity: identity === undefined ? undefined : digestOfValue([options.tool, identity], "the key of a tool"),
+  };
 }
 
 function isTransient(error: unknown): boolean {

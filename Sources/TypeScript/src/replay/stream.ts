@@ -22,7 +22,10 @@ export class Part {
   readonly lineage: Part[];
   /** This part and those inside it, as far as they have items. */
   readonly used = new Set<Part>();
-  /** The items in a nested checkpoint. Its replay emits them again, in their place among the outer ones. */
+  /**
+   * The items in a nested checkpoint. Its replay emits them again, in their place among the outer ones. In a recorded
+   * task, the outermost checkpoint has them too.
+   */
   readonly recorded: { part: Part; item: string }[] = [];
   state: "open" | "ended" | "discarded" = "open";
   unsent: string[] = [];
@@ -33,6 +36,12 @@ export class Part {
 
   constructor(parent?: Part) {
     this.lineage = [this, ...(parent?.lineage ?? [])];
+  }
+
+  /** Those of `recorded` that no retry has discarded. */
+  get items(): string[] {
+    const isKept = ({ lineage }: Part): boolean => lineage.every(({ state }) => state !== "discarded");
+    return this.recorded.filter(({ part }) => isKept(part)).map(({ item }) => item);
   }
 }
 
@@ -58,7 +67,6 @@ export class Stream {
   }
 
   emit(part: Part, value: unknown): void {
-    if (this.#lease.job.backtest) return;
     let whole = value;
     if (typeof value === "string") {
       const text = part.surrogate + value;
@@ -73,8 +81,9 @@ export class Stream {
 
   add(part: Part, item: string): void {
     if (this.#backlog > LONGEST_BACKLOG) throw new NonRetryableError("64 MiB of items are unsent; await ctx.drain()");
-    for (const outer of part.lineage.slice(0, -1)) outer.recorded.push({ part, item });
-    if (part.lineage.some(({ state }) => state !== "open")) return;
+    const { recorded, backtest } = this.#lease.job;
+    for (const outer of recorded ? part.lineage : part.lineage.slice(0, -1)) outer.recorded.push({ part, item });
+    if (backtest || part.lineage.some(({ state }) => state !== "open")) return;
     for (const outer of part.lineage) outer.used.add(part);
     part.unsent.push(item);
     this.#waiting.add(part);

@@ -29,8 +29,17 @@ export class MemoryConversation {
     const position = this.turns.indexOf(task);
     const earlier = this.turns.slice(0, position).slice(-UNFINISHED_TURNS);
     const unfinished = earlier.slice(earlier.findLastIndex((each) => each.status === "completed") + 1).map(describe);
-    const turn = { key: this.key, turn: position + 1, public: task.fields.public || sender.startsWith("token:") };
-    const memory = { state: this.state, history_length: this.history.length, unfinished_turns: unfinished };
+    const exported = task.exported?.conversation?.start;
+    const turn = {
+      key: this.key,
+      turn: exported?.turn ?? position + 1,
+      public: task.fields.public || sender.startsWith("token:"),
+    };
+    const memory = {
+      state: this.state,
+      history_length: this.history.length,
+      unfinished_turns: exported?.unfinished_turns ?? unfinished,
+    };
     return { ...turn, start: { ...turn, sender, message, ...memory }, history_tail: this.history.slice(-TAIL_ITEMS) };
   }
 

@@ -88,7 +88,7 @@ export class Environment {
    */
   async replay(exported: string | URL | object, options: { step?: string } = {}): Promise<Run> {
     const step = readStep(exported, options.step);
-    if (this.#hasTurns(step.job.agent)) throw new Error("the turn of a conversation cannot be replayed from an export");
+    if (this.#hasTurns(step.job.agent) && !step.conversation) throw new Error("the export lacks its conversation");
     const task = restore(this.#driver.cluster, step);
     await this.#driver.settle();
     if (task.replay?.outcome === "matches") return new Run(this.#driver, task);

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { type Json, parse } from "../values/json.ts";
 import { copy, type MemoryCluster } from "./cluster.ts";
+import { MemoryConversation } from "./conversation.ts";
 import type { MemoryTask } from "./task.ts";
 
 const FORMAT = "amas-task-export 1";
@@ -21,7 +22,11 @@ export function readStep(source: string | URL | object, stepId: string | undefin
 /** Queues a dry replay of the step. */
 export function restore(cluster: MemoryCluster, step: Json): MemoryTask {
   const { job } = step;
-  const task = cluster.submit(job.agent, { parameters: job.parameters });
+  const start = step.conversation?.start;
+  const conversation = start && new MemoryConversation(job.agent, start.key);
+  conversation?.commit({ state: start.state, append: step.conversation.history });
+  const turn = start && { sender: start.sender, value: start.message, public: step.conversation.public };
+  const task = cluster.submit(job.agent, { parameters: job.parameters, ...turn }, conversation);
   task.id = job.task_id;
   task.exported = step;
   task.modelResponses = [...step.model_responses];

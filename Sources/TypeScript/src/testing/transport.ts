@@ -45,6 +45,10 @@ export class MemoryTransport implements Transport {
     this.#approvesAll = approvesAll;
   }
 
+  now(): number {
+    return this.#cluster.now;
+  }
+
   async call(_method: string, path: string, options: CallOptions = {}): Promise<Json> {
     const route = path.slice("/work/".length);
     const request = parse(String(options.body));

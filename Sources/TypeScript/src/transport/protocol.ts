@@ -28,6 +28,8 @@ export interface Job {
   dry_replay?: boolean;
   recorded?: boolean;
   features?: string[];
+  /** Which of `prompt` and `model` replace the values of a worker with a version. */
+  overrides?: string[];
   backtest?: { backtest_id: string; model_checkpoints: string[] };
   has_checkpoints?: boolean;
   deferred?: boolean;

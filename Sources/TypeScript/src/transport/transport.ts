@@ -36,6 +36,8 @@ export interface Transport {
   stream(method: string, path: string, options?: CallOptions): Promise<Response>;
   /** Returns the response of the model API, whatever its status. */
   callModel(request: ModelRequest): Promise<Response>;
+  /** The milliseconds since the epoch on the clock of a test. */
+  now?(): number;
   /** Removes the API key from a text. */
   redact(text: string): string;
 }

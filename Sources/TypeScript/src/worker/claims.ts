@@ -83,7 +83,7 @@ export class Claims implements Claimant {
     for (const job of jobs) void this.#runner.run(job, isLate);
     if (jobs.length > 0) this.#onJobs();
     for (const attempt of this.#isStopped ? this.#runner.attempts : []) {
-      if (jobs.includes(attempt.lease.job)) attempt.end({ kind: "release" });
+      if (jobs.some(({ lease }) => lease === attempt.lease.job.lease)) attempt.end({ kind: "release" });
     }
     this.#wake?.();
   }

@@ -9,7 +9,7 @@ import { perform } from "../replay/calls.ts";
 import { runContest, signalOf } from "../replay/contests.ts";
 import { type Key, labelOf } from "../replay/names.ts";
 import type { Operation } from "../replay/operation.ts";
-import { Step, type StepOptions } from "../replay/steps.ts";
+import { RECORDED_AS, Step, type StepOptions, type ToolStepOptions } from "../replay/steps.ts";
 import { noteCancellation } from "../replay/triggers.ts";
 import type { WaitOptions } from "../replay/waits.ts";
 import type { Json } from "../values/json.ts";
@@ -177,7 +177,15 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     { public: isPublic = false, ...options }: StepOptions & { public?: boolean } = {},
   ): Promise<Value> {
     const described: Action<Value> = (ctx) => describeToolCall(ctx.#place, name, input, isPublic, () => action(ctx));
-    return this.step(name, described, { tool: name, input: plainInput(input), ...options });
+    const all: ToolStepOptions = { tool: name, input: plainInput(input), ...options, [RECORDED_AS]: { action } };
+    return this.step(name, described, all);
+  }
+
+  /** The time, as a checkpoint: a replay and a backtest get the stored one. */
+  now(): Promise<Date> {
+    const { transport } = this.#attempt.lease;
+    const options: ToolStepOptions = { readOnly: true, [RECORDED_AS]: { isClock: true } };
+    return this.step("now", () => new Date(transport.now?.() ?? Date.now()), options);
   }
 
   /** False while a replay is in the part that was stored without this call, and true from then on. */

@@ -10,6 +10,10 @@ import type { Logger } from "./log.ts";
 
 /** A job has these. Without `child_task_types`, `ctx.spawn` fails by itself. */
 const JOB_OPTIONS = ["replay_model_calls", "cancel_grace_seconds", "conversation"];
+/** A worker with a version uses its own, unless they are among the agent's `overrides`. */
+const INSTRUCTIONS = ["prompt", "model"] as const;
+/** The options that `amas agents change` has under the same name. */
+const COMMAND_OPTIONS = ["name", "description", "model", "idle_seconds", "record_days"];
 
 /** The definition of an agent that does not exist yet. An existing one is never changed. */
 export interface AgentOptions {
@@ -37,26 +41,95 @@ export interface Agent {
   gatewayOnly?: boolean;
   /** The body of `POST /api/v1/agents`. */
   definition: Record<string, Json>;
+  /** The options whose difference from the stored agent was logged. */
+  reported?: Set<string>;
 }
 
-export async function createAgent(transport: Transport, { definition }: Agent, logger: Logger | null): Promise<void> {
+export async function createAgent(
+  transport: Transport,
+  agent: Agent,
+  version: string | undefined,
+  logger: Logger | null,
+): Promise<void> {
+  const { definition } = agent;
   const id = definition.agent_id;
-  const request = { body: stringify(definition), headers: { "idempotency-key": randomUUID() } };
   // A worker key may neither create nor read agents.
-  if (await transport.call("POST", "/agents", request).catch(ignoring(403, 409))) return;
+  if (await post(transport, definition).catch(ignoring(403, 409))) return;
   const existing = await transport.call("GET", `/agents/${id}?consistency=strong`).catch(ignoring(403, 404));
   if (!existing) return;
   if (existing.queue === definition.queue) {
-    check(definition, existing, [...JOB_OPTIONS, "child_task_types"]);
-    if (definition.record_days && !existing.record_days) {
-      logger?.warn(
-        `the agent ${id} is not recorded; run amas agents change ${id} --record-days ${definition.record_days}`,
-      );
+    const needed = [...JOB_OPTIONS, "child_task_types"];
+    check(definition, existing, needed);
+    // The code does not rely on the others, and an operator may have changed them. The default name is the ID.
+    const ignored = definition.name === id ? [...needed, "name"] : needed;
+    for (const name of Object.keys(definition)) {
+      if (name in existing && !ignored.includes(name)) reportDifference(name, agent, existing, version, logger);
     }
   } else {
     const remedy = `amas agents change ${id} --queue ${definition.queue}`;
     logger?.warn(`the agent ${id} is not in this worker's queue, so the worker gets none of its steps; run ${remedy}`);
   }
+}
+
+/** Returns the job with the prompt and the model that apply to this worker. */
+export function withInstructions(job: Job, agent: Agent, version: string | undefined, logger: Logger | null): Job {
+  const chosen = { ...job };
+  for (const name of INSTRUCTIONS) {
+    const own = agent.definition[name];
+    if (own === undefined) continue;
+    if (usesOwn(name, job, version)) chosen[name] = own || (name === "model" ? "auto" : "");
+    else if (job.overrides && !job.dry_replay) reportDifference(name, agent, job, version, logger);
+  }
+  return chosen;
+}
+
+async function post(transport: Transport, definition: Record<string, Json>): Promise<Json> {
+  const send = (fields: object): Promise<Json> =>
+    transport.call("POST", "/agents", { body: stringify(fields), headers: { "idempotency-key": randomUUID() } });
+  if (INSTRUCTIONS.every((name) => definition[name] === undefined)) return send(definition);
+  return send({ overrides: [], ...definition }).catch((error) => {
+    // A node of an older release.
+    const isUnknown =
+      error instanceof APIError && error.problem.errors?.some(({ field }: Json) => field === "overrides");
+    return isUnknown ? send(definition) : Promise.reject(error);
+  });
+}
+
+/** An older cluster has no `overrides`, and its values always apply. */
+function usesOwn(name: string, { overrides }: Json, version: string | undefined): boolean {
+  return isInstruction(name) && Boolean(version && overrides) && !overrides.includes(name);
+}
+
+function isInstruction(name: string): boolean {
+  return INSTRUCTIONS.some((each) => each === name);
+}
+
+function reportDifference(
+  name: string,
+  agent: Agent,
+  actual: Json,
+  version: string | undefined,
+  logger: Logger | null,
+): void {
+  const { agent_id: id, [name]: own } = agent.definition;
+  const preset = name === "model" ? "auto" : null;
+  if (own === undefined || stringify(own || preset) === stringify(actual[name] || preset)) return;
+  agent.reported ??= new Set();
+  if (usesOwn(name, actual, version) || agent.reported.has(name)) return;
+  agent.reported.add(name);
+  const remedy = remedyFor(id, name, own, version);
+  logger?.warn(
+    `the stored agent ${id} has another ${name} than this code, and it applies; to change it, use ${remedy}`,
+  );
+}
+
+function remedyFor(id: string, name: string, own: Json, version: string | undefined): string {
+  const command = `amas agents change ${id}`;
+  if (isInstruction(name) && version) return `${command} --no-overrides`;
+  if (name === "prompt") return `${command} --prompt-file FILE`;
+  if (!COMMAND_OPTIONS.includes(name)) return `PATCH /api/v1/agents/${id} with ${stringify({ [name]: own })}`;
+  const argument = /^[\w./:-]+$/.test(own) ? own : `'${String(own).replaceAll("'", "'\\''")}'`;
+  return `${command} --${name.replaceAll("_", "-")} ${argument}`;
 }
 
 /** A user can change a definition at any time. */

@@ -1,7 +1,7 @@
 /** Makes the tools of Vercel's AI SDK durable. It relies only on the shape of a tool. */
 
 import { Cancelled, NonRetryableError, Rejected, RetryLater } from "../errors.ts";
-import { type RetryPolicy, TOOL_CALL, type ToolStepOptions } from "../replay/steps.ts";
+import { RECORDED_AS, type RetryPolicy, TOOL_CALL, type ToolStepOptions } from "../replay/steps.ts";
 import type { Branch } from "../replay/tree.ts";
 import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
@@ -18,6 +18,8 @@ export interface DurableToolsOptions<Name = string> {
   publicApprovals?: readonly Name[];
   /** The tools without effects, which a backtest may call. */
   readOnly?: readonly Name[];
+  /** The arguments that identify a tool's call, so that the run of a backtest goes on if only others differ. */
+  keys?: { [Tool in Name & string]?: readonly string[] };
   /** The tools that never start twice. An unknown outcome fails the step, and the model does not get it. */
   once?: readonly Name[];
   /** The AI SDK's option of this name. Pass it here, so that `user-approval` creates an approval request. */
@@ -77,6 +79,7 @@ export function durableTools<Tools extends Record<string, object>>(
       // The SDK starts the tools of a response one after another, and awaits them all.
       background: true,
       [TOOL_CALL]: { id: details?.toolCallId && String(details.toolCallId) },
+      [RECORDED_AS]: { action: tool.execute, identity: identityOf(plainInput(input), options.keys?.[name]) },
     };
     try {
       if (tool.needsApproval || options.toolApproval) await approve(call, label);
@@ -122,7 +125,15 @@ function check(ctx: Context, tools: Record<string, Json>, options: DurableToolsO
       `durableTools needs the same model responses in a replay; register ${ctx.agent} with replayModelCalls: true`,
     );
   }
-  checkOptions("durableTools", options, ["public", "publicApprovals", "readOnly", "once", "toolApproval", "retry"]);
+  checkOptions("durableTools", options, [
+    "public",
+    "publicApprovals",
+    "readOnly",
+    "once",
+    "keys",
+    "toolApproval",
+    "retry",
+  ]);
   // A misspelt name would silently let the tool run twice.
   const { once = [] } = options;
   if (!Array.isArray(once)) throw new NonRetryableError("the option once must be an array of tool names");
@@ -130,6 +141,16 @@ function check(ctx: Context, tools: Record<string, Json>, options: DurableToolsO
   if (unknown !== undefined) {
     throw new NonRetryableError(`the option once has "${String(unknown)}", which is no tool with execute`);
   }
+  for (const [name, keys] of Object.entries(options.keys ?? {})) {
+    if (tools[name] && Array.isArray(keys)) continue;
+    throw new NonRetryableError(
+      `the option keys must map tools to arrays of their arguments' names, but has "${name}"`,
+    );
+  }
+}
+
+function identityOf(input: Json, keys: readonly string[] | undefined): unknown {
+  return keys?.map((name) => input?.[name] ?? null);
 }
 
 /** A tool may yield preliminary results before its last one. */

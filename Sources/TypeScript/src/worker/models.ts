@@ -76,6 +76,7 @@ export class ModelCalls {
       const signal = anyOf(request.signal, signalOf(attempt, branch));
       const response = await attempt.lease.transport.callModel({ method: request.method, path, headers, body, signal });
       if (!response.ok) onFailure();
+      warnOfDroppedTools(attempt, response);
       if (!response.body) return response;
       // The body is read ahead, so that the request ends even if the agent never reads it.
       const { readable, writable } = new TransformStream(
@@ -132,6 +133,13 @@ export class ModelCalls {
       sent.hasFailed = true;
     };
   }
+}
+
+/** The node writes the journal's warning. */
+function warnOfDroppedTools({ host, lease }: Attempt, { headers }: Response): void {
+  const names = headers.get("x-amas-dropped-parameters")?.split(", ") ?? [];
+  const tools = names.filter((name) => /^(tools|mcp_servers)(\.|$)/.test(name));
+  if (tools.length > 0) host.warn(`${lease.job.task_id}: a model call was sent without ${tools.join(", ")}`);
 }
 
 /** A request with the outcome of a tool begins the next round. That outcome may be a denial, for which no tool has run. */

@@ -16,7 +16,7 @@ import { digest } from "../values/text.ts";
 import { completionOf, decisiveOf, tracebackOf } from "./completion.ts";
 import { enter } from "./context.ts";
 import { Turn } from "./conversation.ts";
-import { type Agent, checkJob } from "./definitions.ts";
+import { type Agent, checkJob, withInstructions } from "./definitions.ts";
 import { durableTools } from "./durable-tools.ts";
 import { JournalLog, type Logger } from "./log.ts";
 import { ModelCalls } from "./models.ts";
@@ -136,6 +136,7 @@ export class Runner {
       return running?.attempt === attempt && running.branch.level !== attempt.top;
     };
     const agent = this.#settings.agents.get(lease.job.agent);
+    if (agent) lease.job = withInstructions(lease.job, agent, this.#settings.version, this.#settings.logger);
     if (lease.job.recorded && !attempt.version) {
       this.#program ??= digestOfProgram();
       attempt.agentCode = digest(this.#program + String(agent?.run));

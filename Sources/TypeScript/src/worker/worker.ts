@@ -30,6 +30,8 @@ const DAY_SECONDS = 86_400;
 export interface WorkerOptions extends ConnectionOptions {
   /** Names the code; the default is `AMAS_VERSION`. A step stays with the version that first claims it. */
   version?: string;
+  /** With "only" it runs nothing else, and so needs no production credentials. */
+  backtests?: "only" | "never";
   /** Shown in `amas workers`. */
   name?: string;
   /** The error classes that checkpoints restore, so that `instanceof` works. Prefer an object, as in `{ CardDeclined }`. */
@@ -67,6 +69,7 @@ export class Worker {
   /** @internal */
   readonly settings: RunnerSettings & Numbers;
   readonly #connection: ConnectionOptions;
+  readonly #backtests: WorkerOptions["backtests"];
   #hasRun = false;
   #isClosed = false;
   #stopRequests = 0;
@@ -74,7 +77,7 @@ export class Worker {
 
   /** It connects only in `run`, so a test can import the agents without credentials. */
   constructor(queue: string, options: WorkerOptions = {}) {
-    const others = ["version", "name", "errors", "logger", "url", "token", "tls"];
+    const others = ["version", "backtests", "name", "errors", "logger", "url", "token", "tls"];
     checkOptions("Worker", options, [...others, ...Object.keys(NUMBERS)]);
     const { version = process.env.AMAS_VERSION || undefined, errors = [], logger = standardError } = options;
     if (version !== undefined && !(typeof version === "string" && VERSION.test(version))) {
@@ -83,6 +86,10 @@ export class Worker {
           "and start with a letter or a digit",
       );
     }
+    if (![undefined, "only", "never"].includes(options.backtests)) {
+      throw new RangeError(`backtests is "${options.backtests}"; it must be "only" or "never"`);
+    }
+    this.#backtests = options.backtests;
     this.queue = queue;
     this.name = options.name ?? `${hostname().slice(0, 64)}-${process.pid}-${randomUUID().slice(0, 4)}`;
     this.version = version;
@@ -148,7 +155,8 @@ export class Worker {
       agents: agents.size <= CLAIM_AGENTS ? [...agents.keys()] : undefined,
       conversations: [...agents.values()].some(({ definition }) => definition.conversation),
       version: this.version || undefined,
-      features: ["dry_replay", "backtest"],
+      features: this.#backtests === "never" ? ["dry_replay"] : ["dry_replay", "backtest"],
+      only_backtests: this.#backtests === "only" || undefined,
     };
   }
 
@@ -160,7 +168,7 @@ export class Worker {
       const start = performance.now();
       try {
         if (!hasAgents) {
-          for (const agent of agents.values()) await createAgent(transport, agent, logger);
+          for (const agent of agents.values()) await createAgent(transport, agent, this.version, logger);
           hasAgents = true;
           const source = `the queue ${this.queue}${this.version ? ` as version ${this.version}` : ""}`;
           logger?.info(`worker ${this.name} runs ${[...agents.keys()].join(", ")} from ${source}`);
@@ -227,6 +235,9 @@ async function waitWhile(isBusy: () => boolean, seconds: number): Promise<void> 
 function claimProblem(error: unknown): string {
   if (error instanceof Unavailable || (error instanceof APIError && error.status >= 500)) return "cannot claim steps";
   if (!(error instanceof APIError)) throw error;
+  if (JSON.stringify(error.problem).includes("only_backtests")) {
+    return "cannot claim only backtests until the cluster is upgraded to state machine version 14";
+  }
   const isOlderNode = error.problem.errors?.some(({ field }) => field === "protocol" || field === "conversations");
   if (!isOlderNode && error.code !== "wrong_state") throw error;
   return "cannot claim steps until the cluster is upgraded to state machine version 13";

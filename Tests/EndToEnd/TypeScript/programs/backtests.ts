@@ -284,3 +284,41 @@ test("a turn's tool gets its record under a new ID, but not with other input", a
     assert.deepEqual(outcomesOf(await backtest("chat", turns, { prompt })), [outcome, outcome], prompt);
   }
 });
+
+test("another version is the same only if nothing visible differs", async (t) => {
+  const old = { lookup: "One bag is free.", reply: "Gladly", mail: "Dear customer", pay: () => null, prompt: "Old." };
+  const changes = [
+    [{}, "same", /^$/],
+    [{ lookup: "No bags." }, "different", /outside world/],
+    [{ reply: "Go away" }, "different", /stream differs/],
+    [{ mail: "Hello" }, "different", /other arguments/],
+    [{ pay: () => void 0 }, "hidden", /"pay" has other code/],
+    [{ prompt: "New." }, "different", /result differs/],
+  ];
+  async function serve(version, code, backtests) {
+    async function airline(ctx) {
+      const tools = durableTools(ctx, { mail: { execute: () => effect(ctx) } }, { keys: { mail: ["to"] } });
+      const rule = await ctx.step("lookup", () => code.lookup, { readOnly: true, input: "bags" });
+      await ctx.step("reply", (ctx) => [...code.reply].forEach((letter) => void ctx.emit(letter)), { readOnly: true });
+      await ctx.step("pay", code.pay, { input: await ctx.now() });
+      await tools.mail.execute({ to: "customer", text: code.mail }, { toolCallId: "call" });
+      return [rule, ctx.prompt];
+    }
+    const options = { prompt: code.prompt, recordDays: 1, gatewayOnly: true, replayModelCalls: true };
+    const own = new Worker("airline", { logger: null, graceSeconds: 0, version, backtests });
+    const ended = own.agent("airline", airline, options).run();
+    t.after(() => Promise.all([own.stop(), ended]));
+  }
+  await serve("old", old, "never");
+  const record = () => client.run("airline").catch(() => sleep(100).then(record));
+  const tasks = [await record()];
+  for (const [index, [change, outcome, message]] of changes.entries()) {
+    await serve(`new${index}`, { ...old, ...change }, "only");
+    const noWorker = (error) => (/no worker/.test(error.message) ? sleep(50) : Promise.reject(error));
+    let report = null;
+    while (!report) report = await backtest("airline", tasks, { version: `new${index}` }).catch(noWorker);
+    const [run] = report.runs;
+    assert.equal(run.outcome, outcome, JSON.stringify(run));
+    assert.match(run.first_difference?.message ?? "", message);
+  }
+});

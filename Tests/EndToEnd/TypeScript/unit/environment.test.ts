@@ -248,3 +248,14 @@ describe("the environment", { concurrency: true }, () => {
     assert.throws(() => new Environment([], { approve_all: true } as object), /no option approve_all/);
   });
 });
+
+test("an exported turn is replayed with its message, state and history", async () => {
+  const start = { key: "a", turn: 7, sender: "test", message: "second", state: { seat: "14A" }, unfinished_turns: [] };
+  const job = { task_id: "task_1", step: "agent", agent: "agent", attempt: 2, parameters: {} };
+  const conversation = { start, public: false, history: ["first"] };
+  const steps = [{ job, conversation, checkpoints: [], messages: [], model_responses: [] }];
+  const agent: Action<unknown> = async (ctx) => [ctx.turn, ctx.message, ctx.state, await ctx.history.last(5)];
+  const run = await create({}, agent, { conversation: true }).replay({ format: "amas-task-export 1", steps });
+  await run.resume();
+  assert.deepEqual(await run.result(), [7, "second", { seat: "14A" }, ["first"]]);
+});

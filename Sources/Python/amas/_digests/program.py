@@ -1,0 +1,150 @@
+"""Digests of the user's own code, with which a backtest notices that it has changed."""
+
+import datetime
+import decimal
+import enum
+import functools
+import hashlib
+import itertools
+import os
+import sys
+import sysconfig
+import types
+from collections import deque
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any
+
+# How far a framework's object, such as a tool, may be from the user's function.
+LIBRARY_DEPTH: int = 4
+MOST_OBJECTS: int = 500
+DATA_DEPTH: int = 12
+MOST_MEMBERS: int = 10_000
+_CACHED_FUNCTION: type = type(functools.cache(len))
+_WRITTEN_AS_TEXT: tuple[type, ...] = (decimal.Decimal, datetime.timedelta, enum.Enum, Path)
+_SCALARS: tuple[type, ...] = (str, bytes, int, float, bool, type(None))
+_LIBRARY_ROOTS: tuple[str, ...] = (sysconfig.get_path("stdlib"), str(Path(__file__).parent.parent) + os.sep, "<")
+
+
+@functools.cache
+def program_digest() -> str:
+    """Covers the source files of the modules that are loaded at the first call, apart from installed packages."""
+    paths = {getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())}
+    digests = []
+    for path in paths:
+        if isinstance(path, str) and _is_own(path):
+            try:
+                digests.append(_hash([Path(path).read_bytes()]))
+            except OSError:
+                digests.append(os.path.basename(path))
+    return _hash(sorted(digests))
+
+
+def code_digest(start: object) -> str:
+    """Covers the user's functions and classes that an object leads to, and their constants, defaults and closures.
+
+    It does not cover the attributes of objects, lists and dictionaries in closures, or lower-case global data, because
+    those often change while a worker runs.
+    """
+    words: set[str] = set()
+    seen: dict[int, object] = {}
+    queue: deque[tuple[object, int]] = deque([(start, 0)])
+    while queue and len(seen) < MOST_OBJECTS:
+        value, depth = queue.popleft()
+        if type(value) in _SCALARS or id(value) in seen:
+            continue
+        seen[id(value)] = value
+        if isinstance(value, types.FunctionType) and _is_own(value.__code__.co_filename):
+            text, names = _read(value.__code__)
+            used = dict(_globals_of(value, names))
+            captured = list(_captured(value))
+            constants = {name: each for name, each in used.items() if name.rpartition(".")[2].isupper()}
+            immutable = [each for each in captured if type(each) in (*_SCALARS, tuple, frozenset)]
+            words.add(text + _text_of([constants, immutable, value.__defaults__, value.__kwdefaults__], DATA_DEPTH))
+            queue.extend((each, 0) for each in (*used.values(), *captured) if _may_have_code(each))
+            continue
+        queue.extend((method, 0) for method in _own_methods(value if isinstance(value, type) else type(value)))
+        if depth < LIBRARY_DEPTH:
+            queue.extend((each, depth + 1) for each in _wrapped_by(value))
+    return _hash(sorted(words)) if words else ""
+
+
+def _may_have_code(value: object) -> bool:
+    if isinstance(value, types.FunctionType | types.MethodType | functools.partial | _CACHED_FUNCTION):
+        return True
+    return bool(_own_methods(value if isinstance(value, type) else type(value)))
+
+
+@functools.lru_cache(maxsize=1_024)
+def _own_methods(owner: type) -> list[types.FunctionType]:
+    members = (member for base in owner.__mro__ for member in list(vars(base).values()))
+    unwrapped = (each.__func__ if isinstance(each, staticmethod | classmethod) else each for each in members)
+    return [each for each in unwrapped if isinstance(each, types.FunctionType) and _is_own(each.__code__.co_filename)]
+
+
+def _text_of(value: Any, depth: int) -> str:
+    """Empty for anything but plain data."""
+    if type(value) in _SCALARS or isinstance(value, _WRITTEN_AS_TEXT):
+        return ascii(value)
+    if depth == 0 or type(value) not in (dict, list, tuple, set, frozenset):
+        return ""
+    members = itertools.islice(value.copy().items() if type(value) is dict else tuple(value), MOST_MEMBERS)
+    texts = [_text_of(member, depth - 1) for member in members]
+    return _hash(sorted(texts) if isinstance(value, set | frozenset) else texts)
+
+
+def _globals_of(function: types.FunctionType, names: Iterable[str]) -> Iterator[tuple[str, object]]:
+    """Includes `helpers.send` for a module of the user."""
+    for name in names:
+        value = function.__globals__.get(name)
+        if not isinstance(value, types.ModuleType):
+            yield name, value
+        elif _is_own(vars(value).get("__file__") or "<built-in>"):
+            yield from ((f"{name}.{member}", vars(value)[member]) for member in names if member in vars(value))
+
+
+def _wrapped_by(value: object) -> list[object]:
+    if isinstance(value, types.MethodType):
+        return [value.__func__, value.__self__]
+    if isinstance(value, functools.partial):
+        return [value.func]
+    if isinstance(value, types.FunctionType):
+        return [each for each in (*_captured(value), *vars(value).values()) if callable(each)]
+    if isinstance(value, list | tuple):
+        return list(value[:MOST_OBJECTS])
+    if isinstance(value, type | types.ModuleType):
+        return []
+    return [each for each in list(getattr(value, "__dict__", {}).values()) if callable(each)]
+
+
+def _captured(function: types.FunctionType) -> Iterator[object]:
+    for cell in function.__closure__ or ():
+        try:
+            yield cell.cell_contents
+        except ValueError:
+            continue
+
+
+@functools.lru_cache(maxsize=4_096)
+def _is_own(path: str) -> bool:
+    return not path.startswith(_LIBRARY_ROOTS) and {"site-packages", "dist-packages"}.isdisjoint(Path(path).parts)
+
+
+@functools.lru_cache(maxsize=1_024)
+def _read(code: types.CodeType) -> tuple[str, tuple[str, ...]]:
+    """The digest of the instructions and constants, and the names that they use. Line numbers do not count."""
+    names = list(code.co_names)
+    parts: list[object] = [code.co_code, code.co_names]
+    for constant in code.co_consts:
+        if isinstance(constant, types.CodeType):
+            text, inner = _read(constant)
+            parts.append(text)
+            names += inner
+        else:
+            # The order of a set differs between processes.
+            parts.append(sorted(map(ascii, constant)) if isinstance(constant, frozenset) else constant)
+    return _hash(parts), tuple(names)
+
+
+def _hash(parts: Iterable[object]) -> str:
+    return hashlib.blake2b(ascii(list(parts)).encode(), digest_size=5).hexdigest()
