@@ -190,20 +190,22 @@ def test_repeat_shows_how_much_the_model_varies(recorded, client):
 
 def test_a_failed_turn_is_replayed_from_what_it_has_read(recorded, client):
     def code(ctx):
-        seen.append((ctx.turn, ctx.message, dict(ctx.state), list(ctx.history)))
+        seen.append((ctx.prompt, ctx.turn, ctx.message, dict(ctx.state), list(ctx.history)))
         if ctx.message == "fail":
             raise amas.NonRetryableError("a bug")
         ctx.state["last"] = ctx.message
         ctx.history.append(ctx.message)
 
     seen = []
-    agent = recorded(code, conversation=True)
+    agent = recorded(code, version="1", conversation=True)
+    agent.add_version("2", prompt="New.")
+    agent.deploy("2")
     chat = client.conversation(agent.name, "key")
     turns = [client.wait(chat.send(message).id, timeout=TIMEOUT) for message in ("first", "fail", "third")]
     with Environment() as environment, contextlib.suppress(AssertionError):
-        environment.add(code, agent.name, conversation=True)
+        environment.add(code, agent.name, conversation=True, prompt="New.")
         environment.replay(client.export(turns[1].id))
-    assert seen[3:] == [(2, "fail", {"last": "first"}, ["first"])]
+    assert seen[3:] == [("New.", 2, "fail", {"last": "first"}, ["first"])]
 
 
 def test_a_turn_is_shown_by_its_message(recorded, cluster, client):

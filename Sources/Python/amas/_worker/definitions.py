@@ -125,13 +125,13 @@ def _choose_instructions(context: Context, definition: Mapping[str, Any]) -> Non
     for name in INSTRUCTIONS:
         if name not in definition:
             continue
-        if _uses_own(name, job, context.version):
+        if uses_own(name, job, context.version):
             setattr(context, name, definition[name] or ("auto" if name == "model" else ""))
         elif not context._lease.is_dry and "overrides" in job:
             _report_difference(name, definition, job, context.version)
 
 
-def _uses_own(name: str, actual: Mapping[str, Any], version: str | None) -> bool:
+def uses_own(name: str, actual: Mapping[str, Any], version: str | None) -> bool:
     """An older cluster has no `overrides`, and its values always apply."""
     return name in INSTRUCTIONS and bool(version) and name not in actual.get("overrides", INSTRUCTIONS)
 
@@ -141,7 +141,7 @@ def _report_difference(
 ) -> None:
     agent_id, own = definition["agent_id"], definition[name]
     default = "auto" if name == "model" else None
-    if (own or default) == (actual[name] or default) or _uses_own(name, actual, version):
+    if (own or default) == (actual[name] or default) or uses_own(name, actual, version):
         return
     if name in INSTRUCTIONS and version:
         remedy = f"amas agents change {agent_id} --no-overrides"

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from .._worker.definitions import INSTRUCTIONS, uses_own
 from ._cluster import MemoryCluster
 from ._conversation import MemoryConversation
 from ._task import Json, Mail, MemoryTask
@@ -55,6 +56,10 @@ def restore(cluster: MemoryCluster, step: Json) -> MemoryTask:
     job = step["job"]
     task = MemoryTask(job["agent"], {"parameters": job["parameters"]}, {}, id=job["task_id"])
     task.exported_job = {name: job[name] for name in _TASK_FIELDS}
+    for name in INSTRUCTIONS:
+        # The task's worker has used the value of its own code.
+        if uses_own(name, job, job.get("version")) and name in cluster.definitions[job["agent"]]:
+            del task.exported_job[name]
     task.claims = job["attempt"] - 1
     task.checkpoints = {entry["name"]: entry for entry in step["checkpoints"]}
     task.approvals = step["approvals"]

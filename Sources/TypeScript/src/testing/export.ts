@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { type Json, parse } from "../values/json.ts";
+import { withInstructions } from "../worker/definitions.ts";
 import { copy, type MemoryCluster } from "./cluster.ts";
 import { MemoryConversation } from "./conversation.ts";
 import type { MemoryTask } from "./task.ts";
@@ -28,7 +29,9 @@ export function restore(cluster: MemoryCluster, step: Json): MemoryTask {
   const turn = start && { sender: start.sender, value: start.message, public: step.conversation.public };
   const task = cluster.submit(job.agent, { parameters: job.parameters, ...turn }, conversation);
   task.id = job.task_id;
-  task.exported = step;
+  const agent = cluster.agents.get(job.agent);
+  // The task's worker may have used the prompt and the model of its own code.
+  task.exported = agent ? { ...step, job: withInstructions(job, agent, job.version, null) } : step;
   task.modelResponses = [...step.model_responses];
   task.claims = job.attempt - 1;
   task.mailbox = step.messages.map((message: Json) => ({ message: { kind: "message", ...message }, sentAt: 0 }));

@@ -45,6 +45,8 @@ export interface Agent {
   reported?: Set<string>;
 }
 
+type Defined = Omit<Agent, "run">;
+
 export async function createAgent(
   transport: Transport,
   agent: Agent,
@@ -72,7 +74,7 @@ export async function createAgent(
 }
 
 /** Returns the job with the prompt and the model that apply to this worker. */
-export function withInstructions(job: Job, agent: Agent, version: string | undefined, logger: Logger | null): Job {
+export function withInstructions(job: Job, agent: Defined, version: string | undefined, logger: Logger | null): Job {
   const chosen = { ...job };
   for (const name of INSTRUCTIONS) {
     const own = agent.definition[name];
@@ -106,7 +108,7 @@ function isInstruction(name: string): boolean {
 
 function reportDifference(
   name: string,
-  agent: Agent,
+  agent: Defined,
   actual: Json,
   version: string | undefined,
   logger: Logger | null,

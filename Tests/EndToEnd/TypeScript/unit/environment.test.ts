@@ -252,10 +252,18 @@ describe("the environment", { concurrency: true }, () => {
 test("an exported turn is replayed with its message, state and history", async () => {
   const start = { key: "a", turn: 7, sender: "test", message: "second", state: { seat: "14A" }, unfinished_turns: [] };
   const job = { task_id: "task_1", step: "agent", agent: "agent", attempt: 2, parameters: {} };
+  Object.assign(job, { version: "2", prompt: "Stored.", overrides: [] });
   const conversation = { start, public: false, history: ["first"] };
   const steps = [{ job, conversation, checkpoints: [], messages: [], model_responses: [] }];
-  const agent: Action<unknown> = async (ctx) => [ctx.turn, ctx.message, ctx.state, await ctx.history.last(5)];
-  const run = await create({}, agent, { conversation: true }).replay({ format: "amas-task-export 1", steps });
+  const agent: Action<unknown> = async (ctx) => [
+    ctx.prompt,
+    ctx.turn,
+    ctx.message,
+    ctx.state,
+    await ctx.history.last(5),
+  ];
+  const env = create({}, agent, { conversation: true, prompt: "Own." });
+  const run = await env.replay({ format: "amas-task-export 1", steps });
   await run.resume();
-  assert.deepEqual(await run.result(), [7, "second", { seat: "14A" }, ["first"]]);
+  assert.deepEqual(await run.result(), ["Own.", 7, "second", { seat: "14A" }, ["first"]]);
 });
