@@ -140,7 +140,7 @@ extension WorkRoutes {
     private func replayOutcome(_ replay: JSONNode) throws(Problem) -> LeasedStep.Completion {
         let known = [
             "outcome", "message", "calls", "hidden", "untested", "skipped", "swapped", "code_changed", "changed",
-            "varied", "stream",
+            "varied", "ran", "stream",
         ]
         var fields = try replay.fields(known, at: "replay")
         let message = fields.text("message", 0...Self.outputBytes) ?? ""

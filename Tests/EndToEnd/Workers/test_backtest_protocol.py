@@ -157,6 +157,19 @@ def test_redacted_text_is_compared_but_not_shown(cluster, client, queue, archive
         assert "aB3dE6gH9" not in str([run, queue.task(task_id)])
 
 
+def test_uncompared_items_stand_only_if_their_checkpoint_has_not_run(cluster, queue):
+    task_id = queue.submit()
+    job = queue.job("v1")
+    write = {"lease": job["lease"], "part": "p", "index": 0, "values": ["Sent"], "end": ["mail"]}
+    cluster.api("POST", "/work/emit", {"writes": [write]})
+    queue.work("checkpoint", job, name="mail", value=1)
+    queue.work("complete", job, result=1)
+    for ran, outcome in ([], "same"), (["lookup"], "same"), (["mail"], "hidden"), (["mail/inner"], "hidden"):
+        path = start(queue, version="v2", task_ids=[task_id])
+        queue.work("complete", queue.job("v2", **BACKTEST), replay=MATCHES | {"ran": ran}, result=1)
+        assert cluster.api("GET", f"{path}/runs/0")["outcome"] == outcome
+
+
 def test_all_that_a_turn_produces_is_compared(cluster, client, queue):
     composed, decomposed = "\u00e9", "e\u0301"
     message = {"type": "message", "id": "msg_1", "content": "granted"}

@@ -69,6 +69,17 @@ extension ClusterState {
         return notes
     }
 
+    /// The checkpoints in which a task has emitted. Nil if it has also emitted outside of checkpoints.
+    public func emittingCheckpoints(of key: TaskKey) -> Set<String>? {
+        var names: Set<String> = []
+        for (place, row) in streamRows(from: StreamKey(key, .chunk)) where place.isPart {
+            let part = row.record.part
+            guard part.note.isEmpty, !part.checkpoints.isEmpty else { return nil }
+            names.formUnion(part.checkpoints)
+        }
+        return names
+    }
+
     /// The rest of one task's rows.
     func streamRows(from start: StreamKey) -> some Sequence<(key: StreamKey, value: Row<StreamRecord>)> {
         tables.streams.rows.from(start).lazy.prefix { $0.key.task == start.task }

@@ -193,6 +193,16 @@ package struct RunComparison: Sendable {
         return "; \(quoted(name)) has returned another value, and the cause may be its code or the outside world"
     }
 
+    /// Whether all recorded items come from checkpoints whose functions have not run, so that their records stand.
+    private var hasReusedAllItems: Bool {
+        guard let emitters = record.state.emittingCheckpoints(of: record.task.key) else { return false }
+        guard !emitters.isEmpty else { return true }
+        guard run.hasListedAllThatRan else { return false }
+        return (run.ran + record.callers + run.calls.flatMap { [$0.name, $0.recorded ?? ""] }).allSatisfy { name in
+            !emitters.contains { name == $0 || name.hasPrefix("\($0)/") }
+        }
+    }
+
     /// Why an equal result does not show that the change is harmless.
     private func hidingReason() -> String? {
         if let name = run.hidden.first, hasChanged {
@@ -204,7 +214,7 @@ package struct RunComparison: Sendable {
                 + "if all model calls use the gateway, register the agent with gateway_only"
         }
         if undecidedHistory != nil { return "the history differs in IDs or times, which may be new in every run" }
-        if case .unknown = run.stream, record.task.record.hasStream, hasChanged {
+        if case .unknown = run.stream, hasChanged, !hasReusedAllItems {
             return "the emitted items were not compared: they are too long, or an older package has made the record "
                 + "or the run"
         }

@@ -36,6 +36,9 @@ package struct RunReport: Sendable {
     package var changed: [String] = []
     /// The read-only calls that have returned another value for the same arguments.
     package var varied: [String] = []
+    /// The recorded checkpoints whose functions have run again. An older package reports none.
+    package var ran: [String] = []
+    package var hasListedAllThatRan = true
     package var stream = Stream.unknown
     /// Two effects in the order of the run, which is not that of the record.
     package var swapped: (first: String, second: String)?

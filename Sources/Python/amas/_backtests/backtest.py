@@ -61,6 +61,7 @@ class Backtest(Steps):
         self._rewritten: list[tuple[str, str]] = []
         # The read-only checkpoints that have returned another value for the same arguments, without a model.
         self._varied: list[str] = []
+        self._ran: list[str] = []
         # True once a handler that is not called would have got something else than in the record.
         self._has_unknown_items: bool = False
         self._swaps: Swaps = Swaps(self._record.calls())
@@ -91,6 +92,7 @@ class Backtest(Steps):
             )
         if self._attempt.lease.supports_verdicts:
             findings |= {"changed": self._changed[:MOST_REPORTED], "varied": self._varied[:MOST_REPORTED]}
+            findings["ran"] = self._ran[:MOST_REPORTED]
             if has_returned and (stream := self._compare_streams()):
                 findings["stream"] = stream
             elif has_returned and not findings["hidden"] and self._may_have_emitted():
@@ -279,7 +281,8 @@ class Backtest(Steps):
             yield None
             if call.is_spoiled:
                 raise Interrupted("the backtest's run has ended")
-            recorded = self._counterparts.pop(call, None)
+            if recorded := self._counterparts.pop(call, None):
+                self._ran.append(recorded.entry.name)
             if not call.recorded_as.has_handler:
                 self._transcribe(self._attempt.stream.transcripts.note_function_end, call)
             if error is None:

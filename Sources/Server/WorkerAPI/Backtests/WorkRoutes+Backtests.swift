@@ -65,6 +65,8 @@ extension WorkRoutes {
         report.skipped = try names("skipped")
         report.changed = try names("changed")
         report.varied = try names("varied")
+        report.ran = try names("ran")
+        report.hasListedAllThatRan = report.ran.count < Self.reportedCalls
         if let stream = replay["stream"] {
             var fields = try stream.fields(["same", "before", "after"], at: "replay.stream")
             fields.require("same")

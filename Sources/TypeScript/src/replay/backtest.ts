@@ -46,6 +46,8 @@ export class Backtest implements BacktestHooks {
   readonly #rewritten = new Map<string, string>();
   /** The read-only checkpoints that have returned another value without a model, and without other input. */
   readonly #varied: string[] = [];
+  /** The recorded checkpoints whose functions have run again. */
+  readonly #ran: string[] = [];
   /** The outermost calls in the order of their outcomes: the record that was used, or the checkpoint that has run. */
   readonly #outermost: (Entry | Step)[] = [];
   #isParallel = false;
@@ -135,6 +137,7 @@ export class Backtest implements BacktestHooks {
       ...(this.#attempt.lease.job.features?.includes("verdicts") && {
         changed: this.#withOtherInput.slice(0, MOST_REPORTED),
         varied: this.#varied.slice(0, MOST_REPORTED),
+        ran: this.#ran.slice(0, MOST_REPORTED),
         stream: this.#stream,
       }),
     };
@@ -235,7 +238,10 @@ export class Backtest implements BacktestHooks {
 
   async #run(call: Call, step: Step, counterpart: Entry | undefined): Promise<void> {
     if (this.#attempt.ending) return;
-    if (counterpart) this.#counterparts.set(call, counterpart);
+    if (counterpart) {
+      this.#counterparts.set(call, counterpart);
+      this.#ran.push(counterpart.name);
+    }
     call.state = "active";
     const content = await step.callWithRetries(call).finally(() => {
       call.state = "held";
