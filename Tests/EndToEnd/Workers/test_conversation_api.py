@@ -113,9 +113,11 @@ def test_a_failed_turn_can_only_be_resumed_and_only_until_the_next_starts(chat, 
     queue.work("complete", chat.job(), error={"message": "broken"})
     if is_archived:
         archive(task_id)
-    for method, path in ("POST", "/tasks/{}/execute"), ("POST", "/dead-letters/{}/replay"), ("GET", "/tasks/{}/export"):
-        reply = queue.send(method, path.format(task_id))
+    for path in "/tasks/{}/execute", "/dead-letters/{}/replay":
+        reply = queue.send("POST", path.format(task_id))
         assert reply.status == 409 and "conversation" in reply.text, reply
+    (exported,) = queue.send("GET", f"/tasks/{task_id}/export").json["steps"]
+    assert exported["conversation"]["start"]["message"] == "one"
     queue.send("POST", f"/tasks/{task_id}/resume").require_success("resume")
     chat.send("two")
     job = chat.job()

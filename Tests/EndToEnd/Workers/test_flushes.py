@@ -207,8 +207,12 @@ async def speaker(ctx):
 def intercept(monkeypatch, handler):
     """The handler gets the path, the body, and a function that serves the call."""
     call = MemoryTransport.call
+    cluster = amas.worker.Transport().cluster
 
     def intercepted(self, method, path, body, *arguments, **options):
+        # The worker of the previous test may still be stopping.
+        if self.cluster is not cluster:
+            return call(self, method, path, body, *arguments, **options)
         return handler(path, json.loads(body), lambda: call(self, method, path, body, *arguments, **options))
 
     monkeypatch.setattr(MemoryTransport, "call", intercepted)

@@ -94,7 +94,7 @@ def test_a_worker_patches_only_the_methods_in_the_manual():
         "Loop.create_task",
         "Loop.call_later",
     }
-    assert for_models == {"HTTPConnection.endheaders", "Client.send", "AsyncClient.send"}
+    assert for_models == {"HTTPConnection.endheaders", "HTTPConnection.getresponse", "Client.send", "AsyncClient.send"}
     manual = (PROJECT / "docs/workers.md").read_text()
     assert [name for name in at_start | for_models if f"`{name}`" not in manual] == []
 

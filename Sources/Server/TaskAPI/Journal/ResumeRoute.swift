@@ -26,7 +26,7 @@ package struct ResumeRoute: RouteGroup, RequestHandler {
         drops = context.registry.counter(
             "amas_task_messages_dropped_total", help: "Messages that resumes dropped through this node.")
         settlements = context.registry.counters(
-            "amas_unknown_outcomes_settled_total", help: "Unknown outcomes that users settled through this node.",
+            "amas_outcomes_settled_total", help: "Unknown outcomes that users settled through this node.",
             labels: [.known("outcome", Settlement.outcomes)])
     }
 
