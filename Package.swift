@@ -242,8 +242,8 @@ let server: [Target] = [
     room(
         "EventAPI",
         imports: [
-            "APICore", "APISupport", "Access", "ClusterState", "Digests", "JSON", "Orchestration", "Raft", "Storage",
-            "Telemetry", "TextEncoding", httpTypes, logging, protobuf,
+            "APICore", "APISupport", "Access", "ClusterState", "Digests", "Egress", "JSON", "Orchestration", "Raft",
+            "Storage", "Telemetry", "TextEncoding", httpTypes, logging, protobuf,
             .product(name: "HummingbirdCore", package: "hummingbird"),
             .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),

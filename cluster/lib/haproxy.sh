@@ -63,6 +63,7 @@ frontend clients
   bind $listen
   # Visitors leave a third of the connections to other clients.
   acl visitor req.hdr(Authorization) -m reg -i '^bearer +amas_chat_'
+  acl visitor path_beg /api/v1/chat/files/
   stick-table type integer size 1 store conn_cur
   http-request track-sc1 int(1) if visitor
   http-request return status 503 content-type application/problem+json string '$crowd' hdr Retry-After 5 hdr Access-Control-Allow-Origin * hdr Connection close if visitor { sc1_conn_cur gt $((connections * 2 / 3)) }
@@ -89,6 +90,8 @@ backend nodes
   http-request track-sc0 int(1) if METH_POST { path /api/v1/tasks } !waits
   http-request return status 503 content-type application/problem+json string '$shed' hdr Retry-After 1 if { sc0_conn_cur gt $submissions }
   http-request set-timeout server 70s if { path_beg /api/v1/uploads } or { path_end /findings /sarif } or { path /api/v1/tasks/batch }
+  http-request set-timeout server 70s if { path_end /files } or { path_beg /api/v1/files/ /api/v1/chat/files/ }
+  http-request set-timeout server 70s if { path_beg /api/v1/chat/ } { req.hdr(Content-Length) -m int gt 65536 }
   # Nodes de-duplicate webhooks, so these are retried too, within the 3 s that Slack waits if they fit the buffer.
   http-request set-timeout server 2s if { path_beg /api/v1/integrations/webhooks/ } { req.hdr(Content-Length) -m int le 90000 }
   http-request set-timeout server 130s if { path_beg /v1/ } or { path_reg ^/api/v1/integrations/[^/]+/test$ }
@@ -96,7 +99,7 @@ backend nodes
   # Workers' calls are safe to repeat. A heartbeat must get past a paused node before its lease expires.
   http-request set-timeout server 3s if { path_beg /api/v1/work/ }
   http-request set-timeout server 70s if { path_beg /api/v1/work/ } { req.hdr(Content-Length) -m int gt 65536 }
-  http-request set-timeout server 70s if { path /api/v1/work/value /api/v1/work/upload /api/v1/work/job /api/v1/work/children /api/v1/work/join } or { path_end /data /resume /move /export }
+  http-request set-timeout server 70s if { path /api/v1/work/value /api/v1/work/upload /api/v1/work/file /api/v1/work/create_file /api/v1/work/job /api/v1/work/children /api/v1/work/join } or { path_end /data /resume /move /export }
   http-request set-timeout server 1s if { path /api/v1/work/heartbeat }
   http-request set-timeout server 35s if { path /api/v1/work/claim /api/v1/work/wait } waits
   http-request set-timeout server req.hdr(Prefer),field(2,=),mul(1000),add(2000) if { path /api/v1/work/claim /api/v1/work/wait } { req.hdr(Prefer),field(2,=) -m int 0:30 }

@@ -187,6 +187,8 @@ DASHBOARDS = {
         row("Inputs"),
         graph("Uploaded", "Bytes of the uploads that the nodes have stored.", "Bps",
               rate("amas_upload_bytes_total")),
+        graph("Files", "Bytes of the files of tasks and conversations, by what the nodes have done with them.", "Bps",
+              rate("amas_file_bytes_total", "operation")),
         graph("Input fetches", "Uploads, git repositories and file URLs fetched for steps.", "ops",
               rate("amas_input_fetches_total", "kind, outcome")),
         row("Integrations, rules and schedules"),

@@ -14,6 +14,7 @@ package struct APIServices: Sendable {
     package var workspace: Workspace
     package var router: ProviderRouter
     package var automation: Automation
+    package var journal: JournalRecorder
     /// Nil without PostgreSQL, like `history`.
     package var store: (any TaskStore)?
     package var history: StoredHistory?
@@ -29,8 +30,9 @@ package struct APIServices: Sendable {
     package var egress: @Sendable () -> EgressPolicy = { EgressPolicy() }
     package init(
         accounts: AccessControl, catalog: AgentCatalog, workspace: Workspace, router: ProviderRouter,
-        automation: Automation
+        automation: Automation, journal: JournalRecorder
     ) {
+        self.journal = journal
         self.accounts = accounts
         self.catalog = catalog
         self.workspace = workspace

@@ -16,6 +16,8 @@ package struct BaseAPI: Sendable {
     package let progress: ProgressBoard
     package let sizes: TargetSizes
 
+    package var files: FileAccess { submission.fileAccess }
+
     package init(_ context: APIContext, _ services: APIServices) {
         let configuration = context.configuration
         let limits = configuration.limits

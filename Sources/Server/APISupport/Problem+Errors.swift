@@ -28,6 +28,7 @@ extension Problem {
         case let error as PayloadError: self.init(error)
         case let error as ValueStore.Failure: self.init(error)
         case let error as FileStoreError: self.init(error)
+        case let error as AttachmentError: self.init(error)
         case let error as AutomationError: self.init(error)
         default: self.init(.internal)
         }

@@ -19,6 +19,7 @@ struct JobDocument {
         (name: "once", since: ClusterState.onceCheckpointsSince),
         (name: "tool_call_ids", since: ClusterState.onceCheckpointsSince),
         (name: "verdicts", since: ClusterState.verdictsSince),
+        (name: "files", since: ClusterState.filesSince),
     ]
 
     private let job: JobView
@@ -81,24 +82,34 @@ struct JobDocument {
         try await loadInputs(in: state, tasks)
         let files = inputs.map { AgentResult.DataFile(inResult: $0.json) }
         let bytes = parameters.map(\.json.count) + inputs.map(\.json.count) + files.map { $0?.bytes ?? 0 }
-        if let room, bytes.reduce(0, +) > max(0, room) {
-            parameters = []
-            inputs = []
-            isDeferred = true
-            return
-        }
+        if let room, bytes.reduce(0, +) > max(0, room) { return deferInputs() }
         for (place, file) in files.enumerated() {
             guard let file, let null = RawJSON.member("data", of: inputs[place].json) else { continue }
             let owner = inputs[place].task
             let value = try await Problem.offLoop { try await values.result(file, of: owner) }
             inputs[place].json.replaceSubrange(null.indices, with: value)
         }
+        // A claim must not wait while files are copied.
+        if room != nil, !filesOfDependencies.isEmpty { return deferInputs() }
         guard hasCheckpoints, lease != nil, !job.record.lease.isProtocolTwo else { return }
         for view in state.checkpoints(of: job.task.key, step: job.record.step)
         where view.isApproval ? !view.record.approvedBy.isEmpty : view.record.details.contentCode == .value {
             guard !view.record.isModelResponse else { continue }
             checkpoints.append((view, try await state.bytes(of: view.record.value)))
         }
+    }
+
+    private mutating func deferInputs() {
+        parameters = []
+        inputs = []
+        isDeferred = true
+    }
+
+    /// The references in the results of other tasks.
+    var filesOfDependencies: [(task: TaskKey, files: [FileReference])] {
+        inputs.filter { $0.task != job.task.key }
+            .map { (task: $0.task, files: FileReference.all(in: $0.json)) }
+            .filter { !$0.files.isEmpty }
     }
 
     private mutating func loadInputs(in state: ClusterState, _ tasks: TaskReader) async throws(Problem) {
@@ -155,6 +166,7 @@ struct JobDocument {
                 json.field("deadline", deadline?.rfc3339)
                 json.field("budget_left_usd", decimal: budgetLeft, digits: 6)
                 json.field("traceparent", backtest == nil ? job.trace?.traceparent : nil)
+                json.field("files", raw: spec.files.json.written())
                 json.field("parameters", members: parameters)
                 json.field("inputs", members: inputs.map { ($0.name, $0.json) })
                 json.field(

@@ -15,7 +15,7 @@ extension Schemas {
             record([
                 "key": string, "turn": integer, "sender": string, "message": anything, "state": anything,
                 "history_length": integer, "unfinished_turns": list(of: unfinishedTurn),
-            ])
+            ], optional: ["files": files])
         ),
     ]
 
@@ -32,5 +32,5 @@ extension Schemas {
     private static let unfinishedTurn: JSONValue = record([
         "task_id": string, "status": string, "sender": string, "message": anything,
         "checkpoints": list(of: record(["name": string, "value": anything])), "omitted_checkpoints": integer,
-    ])
+    ], optional: ["files": files])
 }

@@ -22,6 +22,7 @@ extension Schemas {
         ),
         ("WorkName", underLease(["name": checkpointName])), ("WorkLog", underLease(["lines": logLines])),
         ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
+        ("WorkFile", underLease(["file_id": text(1...Limits.version1.identifierBytes)])),
         ("Job", record(jobFields, optional: ["conversation": jobConversation, "backtest": jobBacktest])),
         ("Jobs", record(["jobs": list(of: reference("Job"))])),
     ]
@@ -117,6 +118,7 @@ extension Schemas {
             "skipped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "swapped": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...2), "code_changed": boolean,
             "changed": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
+            "ran": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "varied": boundedList(of: text(WorkRoutes.reportedNameBytes), 0...WorkRoutes.reportedCalls),
             "stream": reportedStream,
         ],
@@ -232,6 +234,6 @@ extension Schemas {
         "cancelling": boolean,
         "deferred": ["type": "boolean", "description": "The parameters and inputs were left out: call /work/job."],
         "version": nullable(string), "dry_replay": boolean, "recorded": boolean, "features": list(of: string),
-        "overrides": list(of: string),
+        "overrides": list(of: string), "files": files,
     ]
 }

@@ -229,6 +229,8 @@ extension WorkRoutes {
                     document.isDeferred = true
                 } else {
                     try await document.load(in: state, tasks, values, within: room)
+                    // With protocol 1, no job is deferred.
+                    if room == nil { try await copyInputFiles(of: document, job) }
                 }
                 if claim.isProtocolThree, job.task.spec.isTurn, let room {
                     document.opening = try? await opening(ofTurn: step, within: room)
@@ -254,6 +256,7 @@ extension WorkRoutes {
         let state = cluster.state
         var document = JobDocument(step.job, lease: step.token, in: state)
         try await document.load(in: state, tasks, values, within: nil)
+        try await copyInputFiles(of: document, step.job)
         return .json(document.encoded())
     }
 

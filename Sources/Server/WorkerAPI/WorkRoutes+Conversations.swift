@@ -4,6 +4,7 @@ import ClusterState
 import FoundationEssentials
 import JSON
 import Orchestration
+import Storage
 import SwiftProtobuf
 import Workers
 
@@ -75,6 +76,7 @@ extension WorkRoutes {
             json.field("turn", leased.turn.number)
             json.field("sender", leased.turn.sender)
             json.field("message", raw: message)
+            if !leased.turn.files.isEmpty { json.field("files", raw: leased.turn.files.json.written()) }
             json.field("state", raw: value.isEmpty ? nil : value)
             json.field("history_length", leased.conversation.historyLength)
             json.name("unfinished_turns")
@@ -119,6 +121,7 @@ extension WorkRoutes {
                 json.field("status", turn.status?.name)
                 json.field("sender", turn.sender)
                 json.field("message", raw: message)
+                if !turn.files.isEmpty { json.field("files", raw: turn.files.json.written()) }
                 json.name("checkpoints")
                 json.array(of: stored) { json, checkpoint in
                     json.object { json in

@@ -37,7 +37,3 @@ extension WorkRoutes {
         return answer
     }
 }
-
-extension HTTPField.Name {
-    fileprivate static let amasSHA256 = known("X-Amas-Sha256")
-}

@@ -156,6 +156,10 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 body: "WorkUpload",
                 [.init(200, "The bytes of the upload."), Self.missing, stale], download),
             route(
+                "file", "read_work_file", "Download a file of the leased step's task or conversation.",
+                body: "WorkFile", [.init(200, "The bytes of the file."), Self.missing, stale, lost], readFile),
+            createFileRoute,
+            route(
                 "log", "log_work", "Add log lines to the task's journal. Safe to repeat.", body: "WorkLog",
                 isLarge: true,
                 [.init(204, "Recorded."), stale], log),

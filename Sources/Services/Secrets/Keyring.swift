@@ -20,11 +20,22 @@ public struct Keyring: Sendable {
             }
             return SealedBytes(keyID: id, bytes: nonce + cipher + tag)
         }
+
+        func open(_ sealed: [UInt8], context: [UInt8]) throws(SecretError) -> [UInt8] {
+            guard sealed.count >= Keyring.nonceBytes + Keyring.tagBytes else { throw .damaged }
+            var tag = Array(sealed.suffix(Keyring.tagBytes))
+            let nonce = Array(sealed.prefix(Keyring.nonceBytes))
+            let cipher = Array(sealed.dropFirst(Keyring.nonceBytes).dropLast(Keyring.tagBytes))
+            guard let plain = Keyring.crypt(cipher, bytes, nonce, context, tag: &tag, encrypts: false) else {
+                throw .damaged
+            }
+            return plain
+        }
     }
 
-    private static let keyBytes: Int = 32
-    private static let nonceBytes: Int = 12
-    private static let tagBytes: Int = 16
+    fileprivate static let keyBytes: Int = 32
+    fileprivate static let nonceBytes: Int = 12
+    fileprivate static let tagBytes: Int = 16
 
     let keys: [Key]
 
@@ -50,15 +61,7 @@ public struct Keyring: Sendable {
 
     func open(_ sealed: [UInt8], keyID: String, context: [UInt8]) throws(SecretError) -> [UInt8] {
         guard let key = keys.first(where: { $0.id == keyID }) else { throw .unknownKey(keyID) }
-        guard sealed.count >= Self.nonceBytes + Self.tagBytes else { throw .damaged }
-        var tag = Array(sealed.suffix(Self.tagBytes))
-        let (nonce, cipher) = (
-            sealed.prefix(Self.nonceBytes), sealed.dropFirst(Self.nonceBytes).dropLast(Self.tagBytes)
-        )
-        guard let plain = Self.crypt(Array(cipher), key.bytes, Array(nonce), context, tag: &tag, encrypts: false) else {
-            throw .damaged
-        }
-        return plain
+        return try key.open(sealed, context: context)
     }
 
     /// For each key, another one of 32 bytes that serves only this purpose.
@@ -66,7 +69,7 @@ public struct Keyring: Sendable {
         keys.map { KeyedHash.code(key: $0.bytes, Array(purpose.utf8)) }
     }
 
-    private static func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
+    fileprivate static func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
 
     private static func crypt(
         _ input: [UInt8], _ key: [UInt8], _ nonce: [UInt8], _ context: [UInt8], tag: inout [UInt8], encrypts: Bool
@@ -83,6 +86,28 @@ public struct Keyring: Sendable {
             && EVP_CipherFinal_ex(cipher, &rest, &length) == 1
             && (!encrypts || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_AEAD_GET_TAG, Int32(tagBytes), &tag) == 1)
         return succeeded ? Array(output.prefix(input.count)) : nil
+    }
+}
+
+/// The key of one file's chunks. The keyring seals only this key, so a reseal does not rewrite the file.
+public struct DataKey: Sendable, Codable, CustomReflectable {
+    /// What sealing adds to a chunk.
+    public static let overheadBytes = Keyring.nonceBytes + Keyring.tagBytes
+
+    private let bytes: [UInt8]
+
+    public init() { bytes = Keyring.random(Keyring.keyBytes) }
+
+    public var customMirror: Mirror { Mirror(self, children: []) }
+
+    /// - Parameter position: authenticated with the chunk, so that chunks cannot be exchanged.
+    public func seal(_ chunk: [UInt8], at position: Int) -> [UInt8] {
+        Keyring.Key(id: "", bytes: bytes).seal(chunk, context: Array("\(position)".utf8)).bytes
+    }
+
+    /// Returns nil if the chunk is damaged.
+    public func open(_ chunk: [UInt8], at position: Int) -> [UInt8]? {
+        try? Keyring.Key(id: "", bytes: bytes).open(chunk, context: Array("\(position)".utf8))
     }
 }
 

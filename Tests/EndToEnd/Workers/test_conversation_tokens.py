@@ -20,6 +20,7 @@ OPEN_TO_TOKENS = {
     *("create_turn", "list_turns", "read_task", "read_stream", "cancel_task", "approve_step", "reject_step"),
     *("send_ai_sdk_chat", "resume_ai_sdk_chat", "list_ai_sdk_messages"),
     *("run_ag_ui_chat", "list_ag_ui_messages", "stop_chat"),
+    *("create_conversation_file", "read_file"),
 }
 
 
@@ -73,7 +74,8 @@ def test_no_route_shows_or_changes_anything_private(cluster, queue, hold):
                 reply = cluster.send(method.upper(), path, body, holder.token)
                 assert SECRET not in reply.text, (method, path)
                 if name in OPEN_TO_TOKENS:
-                    assert (reply.status == 404) == (task in hidden) and "operator" not in reply.text, (path, reply)
+                    is_missing = task in hidden or "{file_id}" in template
+                    assert (reply.status == 404) == is_missing and "operator" not in reply.text, (path, reply)
                     showing |= {name} if "shown" in reply.text else set()
                 elif operation["security"]:
                     assert reply.status == 403, (method, path, reply)

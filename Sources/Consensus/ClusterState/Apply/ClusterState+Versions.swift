@@ -151,6 +151,8 @@ extension ClusterState {
     /// A worker version brings its own prompt and model, a backtest can have control runs and workers of its own, a
     /// conversation stays on one side of a canary, and an idle period can be applied to existing conversations.
     public static let verdictsSince: UInt32 = 14
+    /// Tasks and messages have files, and conversation tokens can upload them.
+    public static let filesSince: UInt32 = 14
 
     // MARK: Active features
 

@@ -15,6 +15,7 @@ extension TaskSpec {
         if over(conditions.provider, limits.nameBytes) { return .invalid(field: "conditions") }
         if priority > 10 { return .invalid(field: "priority") }
         if !TaskTags.areValid(tags) { return .invalid(field: "tags") }
+        if !FileReference.areValid(files) { return .invalid(field: "files") }
         if over(createdBy, limits.principalBytes) { return .invalid(field: "created_by") }
         if over(assignee, limits.principalBytes) { return .invalid(field: "assignee") }
         if over(team, limits.identifierBytes) { return .invalid(field: "team") }

@@ -46,7 +46,7 @@ extension Command.OneOf_Body {
         case .commandsBatched: Version.batchesSince
         case .historiesFolded, .historiesUnfolded: Version.foldingSince
         case .conversationDeleted, .conversationArchiveOpened, .conversationsStored, .conversationLoaded,
-            .conversationLossAccepted, .tasksErased, .conversationTokenCreated, .conversationTokensEnded:
+            .conversationLossAccepted, .tasksErased, .conversationTokensEnded:
             Version.conversationsSince
 
         case .nodeAvailable(let command): needs(Version.restartIndexSince, if: command.lastSeenIndex > 0)
@@ -65,20 +65,22 @@ extension Command.OneOf_Body {
                 needs(Version.teamsSince, if: command.settings.separatesTeams),
                 needs(Version.foldingSince, if: command.settings.hasHistoryFields))
 
+        case .conversationTokenCreated(let command):
+            command.spec.limits.fileMegabytes > 0 ? Version.filesSince : Version.conversationsSince
         case .submitTask(let command):
             max(
                 command.spec.requiredVersion,
                 needs(Version.evidenceSince, if: !command.evidence.isEmpty),
                 needs(Version.budgetChangesSince, if: command.spec.asksForBudget),
-                needs(Version.conversationsSince, if: command.hasTurn))
+                needs(command.turn.requiredVersion, if: command.hasTurn))
         case .executeTask(let command): command.requiredVersion
         case .childSpawned(let command):
             max(
                 Version.suspensionsSince, command.spec.requiredVersion,
-                needs(Version.conversationsSince, if: command.hasTurn))
+                needs(command.turn.requiredVersion, if: command.hasTurn))
         case .documentsChanged(let command):
             command.tasks.reduce(max(Version.documentsSince, needs(Version.journalSince, if: command.hasMessage))) {
-                max($0, $1.spec.requiredVersion, needs(Version.conversationsSince, if: $1.hasTurn))
+                max($0, $1.spec.requiredVersion, needs($1.turn.requiredVersion, if: $1.hasTurn))
             }
         case .stepCompleted(let command):
             max(
@@ -204,6 +206,10 @@ extension JobsClaimed {
     }
 }
 
+extension TurnRequest {
+    fileprivate var requiredVersion: UInt32 { files.isEmpty ? Version.conversationsSince : Version.filesSince }
+}
+
 extension TaskSpec {
     fileprivate var requiredVersion: UInt32 {
         max(
@@ -213,6 +219,7 @@ extension TaskSpec {
             needs(Version.workersSince, if: hasWorkerFields),
             needs(Version.teamsSince, if: !team.isEmpty || !apiKey.isEmpty || separatesConcurrency),
             needs(Version.tagsSince, if: !tags.isEmpty),
+            needs(Version.filesSince, if: !files.isEmpty),
             needs(Version.agentControlSince, if: cancelsAtDeadline),
             needs(Version.conversationsSince, if: isTurn))
     }

@@ -58,6 +58,21 @@ extension ClusterState {
         return tombstone.map { $0.incarnation > incarnation } ?? !mayBeArchived(name, tenant: tenant)
     }
 
+    /// The revision that has last deleted this name. It is 0 if the state knows of no deletion.
+    public func deletionRevision(of digest: ConversationDigest) -> UInt64 {
+        tables.conversationTombstones[digest].flatMap { $0.isDeleted ? $0.incarnation : nil } ?? 0
+    }
+
+    /// The deletions of conversations that PostgreSQL lacks. Without PostgreSQL, these are all that the state knows.
+    public var unsavedConversationDeletions: [(digest: ConversationDigest, revision: UInt64)] {
+        indexes.conversations.archive.unsavedEnds.entries.map { ($0.subject, $0.rank) }
+    }
+
+    /// The revision of the newest of `unsavedConversationDeletions`, or 0.
+    public var lastUnsavedConversationDeletion: UInt64 {
+        indexes.conversations.archive.unsavedEnds.entries.members.last?.key.rank ?? 0
+    }
+
     /// Whether a descendant of one of its turns may still report. It does not expire then.
     func hasUnfinishedDescendants(_ conversation: ConversationRecord) -> Bool {
         indexes.waits.conversationDescendants.tasks(under: conversation.incarnation).contains { _ in true }

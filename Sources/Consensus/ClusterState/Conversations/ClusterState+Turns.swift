@@ -11,6 +11,7 @@ extension ClusterState {
         guard !request.message.isEmpty, request.message.problem(limit: ConversationLimits.messageBytes) == nil else {
             return .invalid(field: "value")
         }
+        guard FileReference.areValid(request.files) else { return .invalid(field: "files") }
         guard spec.canBeTurn, Bytes.equal(spec.steps[0].agent, request.name.agent),
             agent(tenant: entry.tenant, id: request.name.agent)?.record.spec.isConversation == true
         else { return .invalid(field: "agent") }
@@ -51,6 +52,7 @@ extension ClusterState {
         turn.sender = sender
         turn.isPublic = request.isPublic || request.token != 0
         turn.message = keep(request.message)
+        turn.files = request.files
         turn.createdWall = entry.wallTime
         enqueue(&turn, in: &conversation)
         // The first turn would be running if it did not have to wait for the load.

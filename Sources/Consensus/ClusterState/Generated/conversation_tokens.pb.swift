@@ -48,6 +48,9 @@ public nonisolated struct ConversationTokenLimits: Sendable {
   /// On each node.
   public var connections: UInt32 = 0
 
+  /// What it may upload in sum. The file store counts it (since 14).
+  public var fileMegabytes: UInt32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -201,7 +204,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension ConversationTokenLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationTokenLimits"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}budget_micro_usd\0\u{1}messages\0\u{3}messages_per_minute\0\u{3}message_bytes\0\u{3}queued_turns\0\u{1}connections\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}budget_micro_usd\0\u{1}messages\0\u{3}messages_per_minute\0\u{3}message_bytes\0\u{3}queued_turns\0\u{1}connections\0\u{3}file_megabytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -215,6 +218,7 @@ nonisolated extension ConversationTokenLimits: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.messageBytes) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.queuedTurns) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.connections) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.fileMegabytes) }()
       default: break
       }
     }
@@ -239,6 +243,9 @@ nonisolated extension ConversationTokenLimits: SwiftProtobuf.Message, SwiftProto
     if self.connections != 0 {
       try visitor.visitSingularUInt32Field(value: self.connections, fieldNumber: 6)
     }
+    if self.fileMegabytes != 0 {
+      try visitor.visitSingularUInt32Field(value: self.fileMegabytes, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -250,6 +257,7 @@ nonisolated extension ConversationTokenLimits: SwiftProtobuf.Message, SwiftProto
     if lhs.messageBytes != rhs.messageBytes {return false}
     if lhs.queuedTurns != rhs.queuedTurns {return false}
     if lhs.connections != rhs.connections {return false}
+    if lhs.fileMegabytes != rhs.fileMegabytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

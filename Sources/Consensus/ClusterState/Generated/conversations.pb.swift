@@ -161,6 +161,9 @@ public nonisolated struct TurnRequest: Sendable {
   /// Unless it is 0, the message is refused if a recent one had the same key.
   public var messageKey: UInt64 = 0
 
+  /// The files of the message (since 14).
+  public var files: [FileReference] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -691,6 +694,12 @@ public nonisolated struct TurnRecord: @unchecked Sendable {
     set {_uniqueStorage()._reportsTo = newValue}
   }
 
+  /// The files of the message (since 14).
+  public var files: [FileReference] {
+    get {_storage._files}
+    set {_uniqueStorage()._files = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -803,7 +812,7 @@ nonisolated extension ConversationName: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{3}message_key\0\u{2}D\u{3}token\0\u{3}is_public\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{3}message_key\0\u{2}D\u{3}token\0\u{3}is_public\0\u{2}Q\u{3}files\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -817,6 +826,7 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 4: try { try decoder.decodeSingularFixed64Field(value: &self.messageKey) }()
       case 200: try { try decoder.decodeSingularFixed64Field(value: &self.token) }()
       case 201: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
+      case 410: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
       default: break
       }
     }
@@ -845,6 +855,9 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.isPublic != false {
       try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 201)
     }
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 410)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -856,6 +869,7 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.isPublic != rhs.isPublic {return false}
     if lhs.ifBusyCode != rhs.ifBusyCode {return false}
     if lhs.messageKey != rhs.messageKey {return false}
+    if lhs.files != rhs.files {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1576,7 +1590,7 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0\u{2}(folded\0\u{4}Z\u{1}pack_user\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0\u{2}(folded\0\u{4}Z\u{1}pack_user\0\u{2}P\u{1}files\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1595,6 +1609,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _packUser: String = String()
     var _messageKey: UInt64 = 0
     var _reportsTo: UInt64 = 0
+    var _files: [FileReference] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1621,6 +1636,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _packUser = source._packUser
       _messageKey = source._messageKey
       _reportsTo = source._reportsTo
+      _files = source._files
     }
   }
 
@@ -1655,6 +1671,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 200: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
         case 240: try { try decoder.decodeSingularMessageField(value: &_storage._folded) }()
         case 330: try { try decoder.decodeSingularStringField(value: &_storage._packUser) }()
+        case 410: try { try decoder.decodeRepeatedMessageField(value: &_storage._files) }()
         default: break
         }
       }
@@ -1715,6 +1732,9 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._packUser.isEmpty {
         try visitor.visitSingularStringField(value: _storage._packUser, fieldNumber: 330)
       }
+      if !_storage._files.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._files, fieldNumber: 410)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1741,6 +1761,7 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._packUser != rhs_storage._packUser {return false}
         if _storage._messageKey != rhs_storage._messageKey {return false}
         if _storage._reportsTo != rhs_storage._reportsTo {return false}
+        if _storage._files != rhs_storage._files {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -18,6 +18,7 @@ const kinds: Array<[keyof Counts, string]> = [
   ["checkpoints", "Checkpoints"],
   ["resume_data", "Resume data"],
   ["conversations", "Conversations"],
+  ["files", "Files"],
 ];
 
 /** A listing scans the stores, so the writes of a reseal must not repeat it at once. */

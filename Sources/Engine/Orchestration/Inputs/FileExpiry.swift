@@ -2,7 +2,7 @@ import ClusterState
 import RaftServer
 public import Storage
 
-/// On the leader, removes expired uploads, lists of findings and checkpoints.
+/// On the leader, removes expired uploads, lists of findings and checkpoints, and files without an owner.
 public struct FileExpiry: Sendable {
     private static let interval = Duration.seconds(60)
 
@@ -11,12 +11,16 @@ public struct FileExpiry: Sendable {
     private let archive: TaskArchiveReader?
     private let longestLifetime: Duration
     private let otherUploads: @Sendable () -> Set<String>
+    private let ownerStatus: @Sendable (StoredFile) async -> FileOwner.Status
 
     /// - Parameter otherUploads: the uploads to keep besides those of unfinished tasks.
+    /// - Parameter ownerStatus: whether the task or the conversation of an attachment exists.
     public init(
         _ files: FileStore, cluster: Cluster, archive: TaskArchiveReader?, journal: JournalPolicy,
-        keeping otherUploads: @escaping @Sendable () -> Set<String>
+        keeping otherUploads: @escaping @Sendable () -> Set<String>,
+        ownerStatus: @escaping @Sendable (StoredFile) async -> FileOwner.Status
     ) {
+        self.ownerStatus = ownerStatus
         self.files = files
         self.cluster = cluster
         self.archive = archive
@@ -36,7 +40,9 @@ public struct FileExpiry: Sendable {
                         .union(baselines)
                 }
                 let cutoff = Int64(clamping: cluster.clockReading.expiryCutoff(longestLifetime: longestLifetime))
-                while !Task.isCancelled, try await files.removeExpired(notAfter: cutoff, inUse: inUse) > 0 {}
+                while !Task.isCancelled,
+                    try await files.removeExpired(notAfter: cutoff, ownerStatus: ownerStatus, inUse: inUse) > 0
+                {}
             }
             return .sleep(Self.interval)
         }

@@ -207,6 +207,9 @@ public struct StepJournal: Sendable {
         }
         let attachments = message.attachmentTypes.map { $0.cut(toBytes: Self.nameBytes) }
         if !attachments.isEmpty { json.field("attachments", strings: attachments) }
+        if !message.fileReferences.isEmpty {
+            json.field("files", raw: policy.redacted(json: JSONValue.array(message.fileReferences).written()))
+        }
         if let id = message.toolCallID { json.field("tool_call_id", id.cut(toBytes: Self.nameBytes)) }
         guard !message.toolCalls.isEmpty else { return }
         json.name("tool_calls")

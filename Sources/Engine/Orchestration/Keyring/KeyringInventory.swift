@@ -37,10 +37,13 @@ struct KeyringInventory {
             try await countResumeData()
             let sealed = try await stores.withConversations { try await $0.sealedRows(in: $1) }
             for (keyID, count) in sealed ?? [] { report.count(.conversations, sealedWith: keyID, values: count) }
+            for (keyID, count) in try await stores.fileCountsByKey() {
+                report.count(.files, sealedWith: keyID, values: count)
+            }
         } catch {
             guard case .store(let reason) = error else { throw error }
             report.markUnchecked(
-                "conversations, large checkpoints and resume data were not counted, because of \(reason)")
+                "conversations, files, large checkpoints and resume data were not counted, because of \(reason)")
         }
     }
 

@@ -108,6 +108,7 @@ public final class KeyringMonitor: Sendable {
         do throws(KeyringError) {
             found.formUnion(try await stores.withConversations { try await $0.keyIDs(in: $1) } ?? [])
             found.formUnion(try await stores.resumeKeyIDs())
+            found.formUnion(try await stores.fileCountsByKey().keys)
             let references = cluster.state.largeCheckpoints.flatMap(\.files)
             found.formUnion(try await stores.checkpointFiles(for: references).map(\.keyID))
         } catch {

@@ -2,7 +2,7 @@
 public struct ResealCursor: Sendable, Equatable, CustomStringConvertible {
     /// In the order in which they run, which is the order of `KeyringInventory`.
     enum Phase: String, CaseIterable, Sendable {
-        case secrets, state, database, conversations
+        case secrets, state, database, conversations, files
     }
 
     public static let start = ResealCursor(phase: .secrets, name: "")

@@ -12,6 +12,7 @@ struct Resealer {
     /// A pass ends at the next secret or task once it has this many failures.
     private static let failureLimit = 100
     private static let attemptsPerSecret = 3
+    private static let filesPerPage = 200
 
     private let stores: SealedStores
     private let deadline: ContinuousClock.Instant
@@ -34,6 +35,7 @@ struct Resealer {
                 case .state: try await resealTasksInState(from: first)
                 case .database: try await resealTasksInDatabase(from: first)
                 case .conversations: try await resealConversations(after: first)
+                case .files: try await resealFiles(from: first)
                 }
             if let unfinished {
                 result.next = ResealCursor(phase: phase, name: unfinished)
@@ -113,7 +115,38 @@ struct Resealer {
         return cursor
     }
 
+    private mutating func resealFiles(from first: String) async throws(KeyringError) -> String? {
+        var firstID = first
+        while true {
+            let page: [StoredFile]
+            do throws(FileStoreError) {
+                page = try await stores.attachments.files(
+                    notSealedWith: result.keyID, from: firstID, limit: Self.filesPerPage + 1)
+            } catch {
+                throw KeyringError(error)
+            }
+            for file in page.prefix(Self.filesPerPage) {
+                if mustStop { return file.id }
+                try await reseal(attachment: file)
+                hasProgressed = true
+            }
+            guard let next = page.dropFirst(Self.filesPerPage).first else { return nil }
+            firstID = next.id
+        }
+    }
+
     // MARK: Values
+
+    private mutating func reseal(attachment file: StoredFile) async throws(KeyringError) {
+        do throws(AttachmentError) {
+            try await stores.attachments.reseal(file)
+            recordResealed(.files)
+        } catch {
+            if case .store(let cause) = error { throw KeyringError(cause) }
+            let reason = if case .sealing(let cause) = error { cause.description } else { "the file is damaged" }
+            recordFailure(.files, file.name, reason)
+        }
+    }
 
     private mutating func resealSecret(named name: String) async throws(KeyringError) {
         for attempt in 1...Self.attemptsPerSecret {

@@ -14,6 +14,8 @@ public enum SealedKind: String, CaseIterable, Sendable {
     case resumeData = "resume_data"
     /// The head, the state, one turn or one history item of a conversation, in PostgreSQL.
     case conversations
+    /// A file of a task or a conversation, in the file store.
+    case files
 
     /// Integrations and MCP servers store their credentials as secrets without an owner.
     init(secret record: SecretRecord, named name: String) {

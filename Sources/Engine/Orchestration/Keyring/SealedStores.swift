@@ -54,6 +54,17 @@ struct SealedStores: Sendable {
         }
     }
 
+    var attachments: AttachmentStore { AttachmentStore(files: files, vault: vault) { [cluster] in cluster.state } }
+
+    /// The number of files of tasks and conversations that each key seals.
+    func fileCountsByKey() async throws(KeyringError) -> [String: Int] {
+        do throws(FileStoreError) {
+            return try await attachments.countsByKey()
+        } catch {
+            throw KeyringError(error)
+        }
+    }
+
     /// The keys that seal resume data.
     func resumeKeyIDs() async throws(KeyringError) -> [String] {
         guard let database else { return [] }

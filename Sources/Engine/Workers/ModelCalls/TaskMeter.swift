@@ -78,6 +78,9 @@ package struct TaskMeter: Sendable {
 
     /// A model that lacks its search tool responds as if it had searched, so the journal must show it.
     package func warn(ofDropped parameters: [String]) {
+        if parameters.contains(ChatRequest.olderFiles) {
+            journal?.warn("a model call was sent without its older files, because it would have been too large")
+        }
         let tools = Set(parameters.filter { $0 == "tools" || $0.hasPrefix("tools.") || $0 == "mcp_servers" })
         guard !tools.isEmpty else { return }
         let names = tools.sorted().joined(separator: ", ").cut(toBytes: Self.droppedNamesBytes)

@@ -34,6 +34,8 @@ package struct Call: Sendable {
     package var span: NodeSpan?
     /// Set for a route whose body is a stream.
     package var stream: StreamedBody?
+    /// Set if the body has passed through the route's filter.
+    package var bodyFilter: (any BodyFilter)?
     /// Set for a submission whose user sends few, while others send many.
     package var isSparedInOverload = false
 

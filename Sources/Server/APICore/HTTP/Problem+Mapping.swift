@@ -59,8 +59,8 @@ extension Problem {
         case .overQuota(let limit):
             self.init(
                 .tooLarge,
-                "your uploads and large values would exceed the quota of \(limit >> 20) MiB (inputs.quota_megabytes); "
-                    + "delete some uploads or tasks first (see amas quotas)")
+                "your uploads, files and large values would exceed the quota of \(limit >> 20) MiB "
+                    + "(inputs.quota_megabytes); delete some uploads, tasks or conversations first (see amas quotas)")
         case .tooManyUploads(let limit): self.init(.wrongState, "you have \(limit) uploads; delete some first")
         case .damaged: self.init(.internal, "the stored file is damaged")
         }

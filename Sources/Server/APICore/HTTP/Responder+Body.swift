@@ -16,15 +16,21 @@ extension Responder {
             return try await invite(bodyOf: call, writer)
         }
         guard case .json(_, let isOptional) = route.body else { return }
-        let length = call.header(.contentLength).flatMap { Int($0) }
+        var length = call.header(.contentLength).flatMap { Int($0) }
         let limit = route.traits.bodyBytes ?? limits.bodyBytes
+        if length ?? .max > limit, let filter = try route.traits.bodyFilter?(call) {
+            call.bodyFilter = filter
+            length = nil
+            channel.triggerUserOutboundEvent(StreamedBody.Event.began, promise: nil)
+        }
         guard length ?? 0 <= limit else { throw bodyTooLarge(limit, route) }
         try await reserve(length ?? 0, in: memory)
         try await invite(bodyOf: call, writer)
         var body: [UInt8] = []
         body.reserveCapacity(length ?? 0)
         var isReserved: Bool = length != nil
-        for try await buffer in request.body {
+        for try await var buffer in request.body {
+            if let filter = call.bodyFilter { buffer = ByteBuffer(bytes: try await filter.filter(Array(buffer: buffer))) }
             guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit, route) }
             let size: Int = length ?? body.count + buffer.readableBytes
             if route.traits.isProxied || size > limits.uncountedBodyBytes && size <= RequestMemory.smallBytes {

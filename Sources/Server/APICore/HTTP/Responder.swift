@@ -78,7 +78,7 @@ struct Responder: RequestHandler {
                 instance: call.path, requestID: call.requestID.rawValue,
                 dialect: call.traits.dialect ?? table.dialect(of: call.path))
             // The rest of the body may be gigabytes.
-            if call.stream != nil { answer.closesConnection = true }
+            if call.stream != nil || call.bodyFilter != nil { answer.closesConnection = true }
             // A balancer can tell by nothing but the status whether to ask another node.
             if problem.code.isOfNode, call.header(.retryOn) == "504" { answer.status = 504 }
         }
@@ -336,7 +336,9 @@ struct Responder: RequestHandler {
         metadata["http.response.status_code"] = .stringConvertible(answer.status)
         metadata["duration_ms"] = .stringConvertible(elapsed / .milliseconds(1))
         if let problem = answer.problem { metadata["problem"] = "\(problem.rawValue)" }
-        if answer.status < 300, let task = answer.headers[.location]?.split(separator: "/").last {
+        if answer.status < 300, let task = answer.headers[.location]?.split(separator: "/").last,
+            task.hasPrefix("task_")
+        {
             metadata["task_id"] = "\(task)"
         }
         logger.log(level: level, "request", metadata: metadata)

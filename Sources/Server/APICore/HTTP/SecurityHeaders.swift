@@ -9,7 +9,7 @@ enum SecurityHeaders {
     /// - Parameter isSecure: whether the answer goes out under TLS; then browsers ask for nothing less for a year.
     static func add(to headers: inout HTTPFields, isSecure: Bool) {
         headers[.xContentTypeOptions] = "nosniff"
-        headers[.crossOriginResourcePolicy] = "same-origin"
+        if headers[.crossOriginResourcePolicy] == nil { headers[.crossOriginResourcePolicy] = "same-origin" }
         if headers[.contentSecurityPolicy] == nil {
             headers[.contentSecurityPolicy] = "default-src 'none'; frame-ancestors 'none'"
         }

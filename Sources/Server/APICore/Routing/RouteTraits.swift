@@ -29,6 +29,8 @@ package struct RouteTraits: Sendable {
     package var isConfidential: Bool
     /// Nil: bearer tokens and plain problem documents.
     package var dialect: ClientDialect?
+    /// May return a filter for a body that is, or may be, above the limit.
+    package var bodyFilter: (@Sendable (Call) throws(Problem) -> (any BodyFilter)?)?
 
     package init(
         requestClass: RequestClass = .immediate, bodyBytes: Int? = nil, rateLimit: RateLimit = .byMethod,

@@ -12,10 +12,12 @@ import Telemetry
 package struct ChildSubmission: Sendable {
     package static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "deadline_seconds", "max_attempts",
-        "budget_usd", "secret", "concurrency_key", "concurrency_limit", "on_deadline", "tags",
+        "budget_usd", "secret", "concurrency_key", "concurrency_limit", "on_deadline", "tags", "files",
     ]
 
-    package static let reportFields = ["value"] + TaskSubmission.senderFields
+    package static let reportFields = ["value", "files"] + TaskSubmission.senderFields
+
+    package var files: FileAccess { submission.fileAccess }
 
     let submission: TaskSubmission
     let authorizer: RouteAuthorizer
@@ -46,6 +48,7 @@ package struct ChildSubmission: Sendable {
         guard !child.spec.automation.performsActions else {
             throw .invalid("task.parameters", "a child cannot perform the action of an integration; use a rule")
         }
+        try await submission.resolveFiles(ofChild: &child, under: job, request)
         inherit(from: job, to: &child, task)
         return (child, request)
     }
@@ -68,6 +71,7 @@ package struct ChildSubmission: Sendable {
             guard error.code == .forbidden || error.code == .notFound else { throw error }
             throw .invalid("message", error.detail ?? "is not allowed")
         }
+        try await submission.resolveFiles(ofChild: &child, under: job, request)
         inherit(from: job, to: &child, body)
         return (child, request)
     }

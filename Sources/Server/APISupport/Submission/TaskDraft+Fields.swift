@@ -3,6 +3,8 @@ import AgentRuntime
 import ClusterState
 package import JSON
 import Orchestration
+import Storage
+import SwiftProtobuf
 import TextEncoding
 
 extension TaskDraft: RequestDraft {
@@ -53,12 +55,19 @@ extension TaskDraft: RequestDraft {
                 .described("With cancel, the deadline cancels the task, so that its agents can compensate."),
             .custom("tags", Schemas.set(of: tag, 0...TaskTags.maximumCount)) { $0.tags($1) },
             .text("baseline_file", bytes: identifierBytes) { $0.baseline("baseline_file", $1) },
+            .custom("files", fileList) { $0.files($1) },
         ])
     }
 
     private static let agentID: JSONValue = ["type": "string", "examples": ["code_analysis"]]
     private static let taskID = Schemas.text(matching: "^[!-~]{1,64}$", example: "task_01mag7kdq5f2c0a8")
     private static let tag = Schemas.text(matching: "^\(TaskTags.pattern)$", example: "customer:42")
+
+    private static let fileList: JSONValue = [
+        "type": "array", "maxItems": .integer(Int64(FileReference.maximumCount)),
+        "items": ["anyOf": [Schemas.reference("File"), Schemas.filled]],
+        "description": "Files for a worker's agent: references, their IDs, or upload:ID.",
+    ]
 
     private static func planSchema(_ limits: APILimits) -> JSONValue {
         let stepID = Schemas.text(1...limits.stepIDBytes)
@@ -131,6 +140,20 @@ extension TaskDraft: RequestDraft {
             return refuse(field, upload == nil ? "must be upload:ID" : "must be a task's ID; a file is baseline_file")
         }
         if let upload { spec.uploads.append(upload) }
+    }
+
+    /// Keeps only the names. `TaskSubmission` looks the files up.
+    private mutating func files(_ value: JSONNode) {
+        guard case .array(let elements) = value.value, elements.count <= FileReference.maximumCount else {
+            return refuse("files", "must be an array of at most \(FileReference.maximumCount) files")
+        }
+        for (place, element) in elements.enumerated() {
+            let name = (element["id"] ?? element).stringValue ?? ""
+            guard FileReference.isID(name) || RemoteInput.uploadID(in: name) != nil else {
+                return refuse("files", "element \(place + 1) must be a file's reference or ID, or upload:ID")
+            }
+            if !spec.files.contains(where: { $0.id == name }) { spec.files.append(.with { $0.id = name }) }
+        }
     }
 
     private mutating func tags(_ value: JSONNode) {

@@ -16,6 +16,9 @@ extension TaskSubmission: TaskIntake {
         let span = context.tracer?.startRequest("prepare_task", trace: call.trace, caller: nil, since: .zero)
         call.trace = span?.trace ?? call.trace
         do throws(Problem) {
+            guard body["files"] == nil else {
+                throw .invalid("files", "is not supported in rules and schedules; name upload:ID in a parameter")
+            }
             let checked = try await submission(call)
             span?.end(errorType: nil)
             return PreparedTask(checked.command, downloads: checked.downloads)

@@ -18,6 +18,7 @@ package final class TaskSubmission: RequestHandler {
     package let context: APIContext
     package let tasks: TaskReader
     let files: FileStore?
+    package let fileAccess: FileAccess
     let automation: Automation
     let allowsSecretFiles: Bool
     private let commands: TaskCommands
@@ -33,6 +34,7 @@ package final class TaskSubmission: RequestHandler {
         context = commands.context
         tasks = commands.tasks
         files = services.files
+        fileAccess = FileAccess(commands.context, tasks: commands.tasks, services)
         automation = services.automation
         allowsSecretFiles = services.allowsSecretFiles
         self.commands = commands
@@ -95,6 +97,7 @@ package final class TaskSubmission: RequestHandler {
         _ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName?, messageKey: UInt64
     ) async throws(Problem) -> TaskCommands.Accepted {
         var submission: SubmitTask
+        var changes = FileChanges()
         do throws(Problem) {
             if let conversation {
                 submission = try await turnSubmission(call, to: conversation)
@@ -102,11 +105,26 @@ package final class TaskSubmission: RequestHandler {
             } else {
                 submission = try await self.submission(call).command
             }
+            if !submission.spec.files.isEmpty, let idempotency, cluster.state.knows(idempotency, tenant: call.tenant) {
+                // A repeated request gets its first outcome without another copy.
+                throw Problem(Rejection.idempotencyConflict)
+            }
+            try await provideFiles(for: &submission, call, noting: &changes)
         } catch {
+            await settle(changes, wasAccepted: false)
             return try commands.firstOutcome(under: idempotency, call, despite: error)
         }
         if let idempotency { submission.idempotency = idempotency }
-        return try await commands.propose(Provable(.submit(submission)), call)
+        do throws(Problem) {
+            let accepted = try await commands.propose(Provable(.submit(submission)), call)
+            // A proposal that was repeated within this request also counts as replayed.
+            await settle(changes, wasAccepted: accepted.key.id == submission.taskID)
+            return accepted
+        } catch {
+            // After other errors, the task may have been accepted.
+            if error.code.status < 500 || error.code == .overloaded { await settle(changes, wasAccepted: false) }
+            throw error
+        }
     }
 
     /// The checked task of a request's body, and whether it downloads a repository or a file.
@@ -127,6 +145,12 @@ package final class TaskSubmission: RequestHandler {
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "concurrency_key") }
         if spec.asksForBudget { try cluster.state.require(version: ClusterState.budgetChangesSince, for: "on_budget") }
         if !spec.tags.isEmpty { try cluster.state.require(version: ClusterState.tagsSince, for: "tags") }
+        if !spec.files.isEmpty {
+            try cluster.state.require(version: ClusterState.filesSince, for: "files")
+            guard spec.hasWorkerSteps else {
+                throw .invalid("files", "only a worker's agent reads them; give a built-in agent upload:ID as its target")
+            }
+        }
         if spec.cancelsAtDeadline {
             try cluster.state.require(version: ClusterState.agentControlSince, for: "on_deadline")
         }

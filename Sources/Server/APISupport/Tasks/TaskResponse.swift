@@ -72,6 +72,7 @@ package struct TaskResponse {
         .stringOrNull("assignee") { $0.task.assignee },
         .nullableString("parent_id") { $0.task.execution.parentID },
         .strings("tags") { $0.task.tags },
+        .json("files", Schemas.files) { $0.task.files.json.written()[...] },
         .integer("revision") { $0.task.revision.rawValue },
         .nullableObject("waiting", WaitingReason.shape) { $0.listed?.waiting }
             .only { $0.listed != nil }

@@ -59,11 +59,7 @@ package struct UploadRoutes: RouteGroup, RequestHandler {
         guard let name = call.query["name"], name.isFileName else {
             throw .badRequest("name", "must be a file name of 1 to 255 bytes without a directory, such as sales.csv")
         }
-        guard call.header(.contentType)?.lowercased().hasPrefix("multipart/") != true,
-            (call.header(.contentEncoding) ?? "identity").trimmed.lowercased() == "identity", let body = call.stream
-        else {
-            throw Problem(.unsupportedMediaType, "send the file itself as the body, as curl --data-binary @FILE does")
-        }
+        let body = try call.fileBody()
         let (files, caller) = (try cluster.state.require(files), call.caller)
         let length = call.header(.contentLength).flatMap { Int($0) } ?? 0
         let file = try await Problem.offLoop {

@@ -1,4 +1,6 @@
+import ClusterState
 import JSON
+import SwiftProtobuf
 
 /// AG-UI. Each part of a reply is a message, and a snapshot of the earlier messages takes the reply back.
 struct AGUIEncoder: ChatEncoder {
@@ -34,6 +36,7 @@ struct AGUIEncoder: ChatEncoder {
             return [["type": "TEXT_MESSAGE_CONTENT", "messageId": .string(id), "delta": .string(text)]]
         case .textEnded(let id): return [["type": "TEXT_MESSAGE_END", "messageId": .string(id)]]
         case .data(let value): return [["type": "CUSTOM", "name": "item", "value": value]]
+        case .file(let file): return [["type": "CUSTOM", "name": "file", "value": Self.description(of: file)]]
         case .toolCalled(let id, let tool):
             let call = JSONValue.string(id)
             return [
@@ -81,10 +84,11 @@ struct AGUIEncoder: ChatEncoder {
     }
 
     static func messages(of exchange: Exchange) -> [JSONValue] {
+        let text: [JSONValue] = exchange.text.isEmpty ? [] : [["type": "text", "text": .string(exchange.text)]]
         var messages: [JSONValue] = [
             [
                 "id": .string(exchange.messageID), "role": "user", "name": .string(exchange.sender),
-                "content": .string(exchange.text),
+                "content": exchange.files.isEmpty ? .string(exchange.text) : .array(text + exchange.files.map { part($0) }),
             ]
         ]
         for (index, part) in exchange.reply.parts.enumerated() {
@@ -92,6 +96,10 @@ struct AGUIEncoder: ChatEncoder {
             switch part {
             case .text(let text): messages.append(["id": .string(id), "role": "assistant", "content": .string(text)])
             case .data: break
+            case .file(let file):
+                // An assistant's message can have only text.
+                messages.append(
+                    ["id": .string(id), "role": "activity", "activityType": "file", "content": description(of: file)])
             case .tool(let tool):
                 let function: JSONValue = ["name": .string(tool.name), "arguments": .string(tool.arguments.jsonText)]
                 let call: JSONValue = ["id": .string(id), "type": "function", "function": function]
@@ -101,6 +109,28 @@ struct AGUIEncoder: ChatEncoder {
             }
         }
         return messages
+    }
+
+    private static func description(of file: LinkedFile) -> JSONValue {
+        [
+            "url": .string(file.url), "name": .string(file.reference.name),
+            "media_type": .string(file.reference.mediaType), "size": .integer(Int64(clamping: file.reference.size)),
+        ]
+    }
+
+    /// An attachment of a user's message.
+    /// - Parameter original: the part as the client has sent it. A client before 1.0 knows only `binary`.
+    static func part(_ file: LinkedFile, replacing original: JSONValue? = nil) -> JSONValue {
+        let type = JSONValue.string(file.reference.mediaType)
+        let name = JSONValue.string(file.reference.name)
+        if original?["type"] == "binary" {
+            return ["type": "binary", "mimeType": type, "url": .string(file.url), "filename": name]
+        }
+        let kind = ["audio", "image", "video"].first { file.reference.mediaType.hasPrefix("\($0)/") } ?? "document"
+        return [
+            "type": .string(kind), "source": ["type": "url", "value": .string(file.url), "mimeType": type],
+            "metadata": original?["metadata"] ?? ["filename": name],
+        ]
     }
 
     private static func resultID(_ call: String) -> JSONValue { .string("\(call):result") }

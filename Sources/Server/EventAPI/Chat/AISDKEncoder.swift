@@ -1,4 +1,6 @@
+import ClusterState
 import JSON
+import SwiftProtobuf
 
 /// The AI SDK's UI message stream. A reply is one message with one step, so `reset-step` takes all of it back.
 struct AISDKEncoder: ChatEncoder {
@@ -22,6 +24,7 @@ struct AISDKEncoder: ChatEncoder {
         case .textAdded(let id, let text): return [["type": "text-delta", "id": .string(id), "delta": .string(text)]]
         case .textEnded(let id): return [["type": "text-end", "id": .string(id)]]
         case .data(let value): return [["type": "data-item", "data": value]]
+        case .file(let file): return [Self.part(file)]
         case .toolCalled(let id, let tool):
             // Without `providerExecuted`, the client would try to run the tool itself.
             let event: JSONValue = [
@@ -60,15 +63,25 @@ struct AISDKEncoder: ChatEncoder {
     static func messages(of exchange: Exchange) -> [JSONValue] {
         let reply = exchange.reply
         let text: JSONValue = ["type": "text", "text": .string(exchange.text)]
+        let sent = exchange.files.map(part) + (exchange.text.isEmpty && !exchange.files.isEmpty ? [] : [text])
         let step: JSONValue = ["type": "step-start"]
         let parts = [step] + reply.parts.indices.map { part($0, of: reply) }
         let sender: JSONValue = ["sender": .string(exchange.sender)]
         return [
-            ["id": .string(exchange.messageID), "role": "user", "metadata": sender, "parts": [text]],
+            ["id": .string(exchange.messageID), "role": "user", "metadata": sender, "parts": .array(sent)],
             [
                 "id": .string(reply.taskID), "role": "assistant", "metadata": metadata(reply.status),
                 "parts": .array(parts),
             ],
+        ]
+    }
+
+    /// Of a streamed part, the client keeps `providerMetadata`, but not `filename`.
+    private static func part(_ file: LinkedFile) -> JSONValue {
+        let name = JSONValue.string(file.reference.name)
+        return [
+            "type": "file", "url": .string(file.url), "mediaType": .string(file.reference.mediaType), "filename": name,
+            "providerMetadata": ["amas": ["filename": name, "size": .integer(Int64(clamping: file.reference.size))]],
         ]
     }
 
@@ -79,6 +92,7 @@ struct AISDKEncoder: ChatEncoder {
         case .text(let text):
             return ["type": "text", "text": .string(text), "state": reply.status == .running ? "streaming" : "done"]
         case .data(let value): return ["type": "data-item", "data": value]
+        case .file(let file): return part(file)
         case .tool(let tool):
             let call: [String: JSONValue] = [
                 "type": .string("tool-\(tool.name)"), "toolCallId": .string(reply.id(ofPart: index)),

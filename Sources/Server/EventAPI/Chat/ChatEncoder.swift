@@ -12,6 +12,7 @@ enum ReplyChange {
     /// The tool is no longer running.
     case toolChanged(id: String, Reply.Tool)
     case data(JSONValue)
+    case file(LinkedFile)
 
     /// Splits a long text between its Unicode scalars, so that only one piece at a time needs to be encoded.
     var pieces: [ReplyChange] {
@@ -68,6 +69,7 @@ struct ReplyProgress {
                 runningTools.append(index)
                 changes += [.toolCalled(id: id, tool)] + finishTools(of: reply)
             case .data(let value): changes.append(.data(value))
+            case .file(let file): changes.append(.file(file))
             }
         }
         partCount = reply.parts.count

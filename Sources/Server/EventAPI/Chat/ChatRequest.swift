@@ -1,5 +1,7 @@
 import APICore
+import ClusterState
 import JSON
+import Storage
 
 /// What counts in the request of a chat client: its newest user message, and its decisions. No agent gets the rest.
 struct ChatRequest {
@@ -16,8 +18,12 @@ struct ChatRequest {
     let earlier: [JSONValue]
     let later: [JSONValue]
     private(set) var decisions: [Decision] = []
+    /// The attachments that were taken out of a large body.
+    private(set) var contents: [AttachmentFilter.Content] = []
+    private(set) var scratch: ScratchFile?
 
-    private init(_ call: Call, _ limits: APILimits) throws(Problem) {
+    private init(_ call: Call, _ limits: APILimits) async throws(Problem) {
+        if let filter = call.bodyFilter as? AttachmentFilter { (contents, scratch) = await filter.finish() }
         do throws(JSONError) {
             body = JSONValue(try JSONReader.read(call.body, limits: limits.promptJSON))
         } catch {
@@ -29,15 +35,15 @@ struct ChatRequest {
         later = Array(messages[end...])
     }
 
-    init(aiSDK call: Call, _ limits: APILimits) throws(Problem) {
-        try self.init(call, limits)
+    init(aiSDK call: Call, _ limits: APILimits) async throws(Problem) {
+        try await self.init(call, limits)
         for part in later.last?["parts"]?.arrayValue ?? [] where part["state"] == "approval-responded" {
             try addDecision(on: part["approval"]?["id"], part["approval"], field: "approval")
         }
     }
 
-    init(agUI call: Call, _ limits: APILimits) throws(Problem) {
-        try self.init(call, limits)
+    init(agUI call: Call, _ limits: APILimits) async throws(Problem) {
+        try await self.init(call, limits)
         for entry in body["resume"]?.arrayValue ?? [] {
             let payload: JSONValue? = entry["status"] == "resolved" ? entry["payload"] : ["approved": false]
             try addDecision(on: entry["interruptId"], payload, field: "resume")
@@ -60,7 +66,7 @@ struct ChatRequest {
     var repliedTask: String? { later.compactMap { ChatID($0["id"]?.stringValue) }.last?.task }
 
     /// The AI SDK has `parts`, and AG-UI has `content` as text or as such parts.
-    func newestMessage() throws(Problem) -> (id: String, text: String) {
+    func newestMessage() throws(Problem) -> (id: String, text: String, attachments: [ChatAttachment]) {
         guard let message = earlier.last, let id = message["id"]?.stringValue, !id.isEmpty else {
             throw .invalid("messages", "must have a user message with an id")
         }
@@ -68,9 +74,13 @@ struct ChatRequest {
         let parts = content?.arrayValue ?? []
         let texts = parts.filter { $0["type"] == "text" }.compactMap { $0["text"]?.stringValue }
         let text = content?.stringValue ?? texts.joined(separator: "\n")
-        guard texts.count == parts.count, !text.isEmpty else {
-            throw .invalid("messages", "the newest user message must have text, and nothing else")
+        let attachments = try parts.map(ChatAttachment.init).compactMap(\.self)
+        guard texts.count + attachments.count == parts.count, !text.isEmpty || !attachments.isEmpty else {
+            throw .invalid("messages", "the newest user message must have text or files, and nothing else")
         }
-        return (id, text)
+        guard attachments.count <= FileReference.maximumCount else {
+            throw .invalid("messages", "a message can have \(FileReference.maximumCount) files")
+        }
+        return (id, text, attachments)
     }
 }

@@ -1,6 +1,7 @@
 package import APICore
 package import APISupport
 import Access
+import ClusterState
 import HTTPTypes
 import JSON
 package import Orchestration
@@ -29,6 +30,8 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
         "run_ag_ui_chat": { try await $0.runWithAGUI() },
         "list_ag_ui_messages": { try await $0.listMessages(with: AGUIEncoder.self) },
         "stop_chat": { try await $0.stopAll() },
+        "create_conversation_file": { try await $0.uploadFile() },
+        "read_file": { try await $0.downloadFile() },
     ]
 
     package let context: APIContext
@@ -38,11 +41,16 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
     let privacy: JournalPolicy
     let reader: ConversationReader
     let files: FileStore?
+    /// Where the attachments of a large request wait until it has arrived.
+    private let scratchDirectory: String
     let messages: Counter
     let refusals: CounterFamily
     let responses: CounterFamily
 
-    package init(_ api: BaseAPI, events: EventRoutes, journal: JournalRecorder, files: FileStore?) {
+    package init(
+        _ api: BaseAPI, events: EventRoutes, journal: JournalRecorder, files: FileStore?, scratchDirectory: String
+    ) {
+        self.scratchDirectory = scratchDirectory
         context = api.context
         submission = api.submission
         commands = api.commands
@@ -104,16 +112,57 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
             route(
                 .post, "stop", "stop_chat", "Cancel the unfinished turns that were sent with tokens.",
                 [.init(204, "They are cancelled.")]),
+            Route(
+                method: .get, path: "\(FileLinks.path){file_id}", access: .open,
+                traits: RouteTraits(log: .failures, isConfidential: true), operation: "read_linked_file",
+                summary: "Download a file by a link that a chat response has given. It ends with its token.",
+                query: [
+                    QueryParameter("token", "The number of the conversation token.", Schemas.filled),
+                    QueryParameter("signature", "As in the link.", Schemas.filled),
+                ],
+                responses: [
+                    .init(200, "The bytes of the file."),
+                    .init(404, "The link has ended, or its file is gone.", schema: "Problem"),
+                ], handler: downloadLinkedFile),
         ]
+    }
+
+    @Sendable private func downloadLinkedFile(_ call: Call) async throws(Problem) -> Answer {
+        let ended = Problem(.notFound, "the link is invalid, or its conversation token has ended")
+        guard let token = call.query["token"].flatMap({ UInt64($0) }), let signature = call.query["signature"] else {
+            throw ended
+        }
+        // Another node may have issued the token a moment ago.
+        if cluster.state.revision.rawValue < token { _ = try await newest() }
+        var call = call
+        call.principal = submission.fileAccess.accounts.holder(
+            ofToken: token, signing: call.parameters[0], with: signature)
+        guard call.principal != nil else { throw ended }
+        do throws(Problem) {
+            return try await PublicConversation(call, self).downloadLinkedFile()
+        } catch {
+            throw [.unauthenticated, .forbidden].contains(error.code) ? ended : error
+        }
+    }
+
+    /// Nil for a token that cannot upload, whose requests have no reason to be large.
+    @Sendable private func attachmentFilter(for call: Call) throws(Problem) -> (any BodyFilter)? {
+        guard let token = call.caller.conversationToken.flatMap({ cluster.state.conversationToken($0) }),
+            token.uploadLimit > 0
+        else { return nil }
+        return AttachmentFilter(
+            directory: scratchDirectory, limit: token.uploadLimit, place: try events.sockets.openStream(for: call.caller))
     }
 
     private func route(
         _ method: HTTPRequest.Method, _ path: String, _ operation: String, _ summary: String,
         query: [QueryParameter] = [], body: Route.Body = .none, _ responses: [Route.Response]
     ) -> Route {
-        Route(
+        var traits = RouteTraits(log: .failures, isConfidential: true)
+        traits.bodyFilter = attachmentFilter
+        return Route(
             method: method, path: "/api/v1/chat/\(path)", access: .needs(.executeTasks),
-            traits: RouteTraits(log: .failures, isConfidential: true), operation: operation,
+            traits: traits, operation: operation,
             summary: "\(summary) Needs a conversation token.", query: query, body: body,
             responses: responses + [
                 .init(404, "The credential or an ID names no conversation or turn.", schema: "Problem")

@@ -21,6 +21,7 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
     private static let defaultSeconds: Int64 = 3_600
     private static let defaultBudgetUSD = 1.0
     private static let longestSeconds = Int(ConversationTokenLimits.longestSeconds)
+    private static let mostFileMegabytes = 10_240
     private static let counts = [
         Limit(field: "messages", defaultValue: 200, maximum: 1_000_000, path: \.messages),
         Limit(field: "messages_per_minute", defaultValue: 20, maximum: 600, path: \.messagesPerMinute),
@@ -39,6 +40,7 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         var fields = nameFields
         fields["seconds"] = Schemas.whole(1...longestSeconds)
         fields["budget_usd"] = Schemas.dollars
+        fields["file_megabytes"] = Schemas.whole(0...mostFileMegabytes)
         for limit in counts { fields[limit.field] = Schemas.whole(1...limit.maximum) }
         return fields
     }()
@@ -94,6 +96,7 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         let bounds = tokenLimits(&fields)
         let name = try await authorizedName(&fields, call)
         _ = try await submission.conversationAgent(name.agent, call)
+        if bounds.fileMegabytes > 0 { try cluster.state.require(version: ClusterState.filesSince, for: "file_megabytes") }
         // The holder would not be shown why the creator cannot send for this team.
         if name.user != call.caller.name {
             _ = try team(JSONNode(name.team.isEmpty ? .null : .string(name.team)), call)
@@ -142,6 +145,7 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         let dollars = fields.number("budget_usd", 0...Int(limits.budgetUSD)) ?? Self.defaultBudgetUSD
         if dollars == 0 { fields.refuse("budget_usd", "must be above 0") }
         bounds.budgetMicroUsd = max(1, UInt64((dollars * 1_000_000).rounded()))
+        bounds.fileMegabytes = UInt32(fields.integer("file_megabytes", 0...Int64(Self.mostFileMegabytes)) ?? 0)
         for limit in Self.counts {
             bounds[keyPath: limit.path] = UInt32(
                 fields.integer(limit.field, 1...Int64(limit.maximum)) ?? limit.defaultValue)

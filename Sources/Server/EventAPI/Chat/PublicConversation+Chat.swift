@@ -10,7 +10,7 @@ import Telemetry
 /// The routes of the chat protocols. Each takes its connection first, so that a refused request has changed nothing.
 extension PublicConversation {
     func sendWithAISDK() async throws(Problem) -> Answer {
-        let request = try ChatRequest(aiSDK: call, limits)
+        let request = try await ChatRequest(aiSDK: call, limits)
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
         let reply = try await startOfReply(to: turn(for: request))
@@ -26,12 +26,12 @@ extension PublicConversation {
     }
 
     func runWithAGUI() async throws(Problem) -> Answer {
-        let request = try ChatRequest(agUI: call, limits)
+        let request = try await ChatRequest(agUI: call, limits)
         guard let thread = request.body["threadId"]?.stringValue else { throw .invalid("threadId", "must be a string") }
         guard let run = request.body["runId"]?.stringValue else { throw .invalid("runId", "must be a string") }
         var encoder = AGUIEncoder(
             threadID: thread, runID: run, hasProtocolVersion: request.body["protocolVersion"]?.stringValue != nil,
-            earlier: request.earlier, needsSnapshot: !request.later.isEmpty)
+            earlier: request.earlier.map { restoringAttachments(in: $0, of: request) }, needsSnapshot: !request.later.isEmpty)
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
         guard request.earlier.isEmpty else {
@@ -40,7 +40,7 @@ extension PublicConversation {
         // A run without a user message is that of a page that has just loaded.
         var exchanges = try await exchanges(before: chatEnd, limit: ChatRoutes.defaultTurns)
         guard let last = exchanges.popLast() else {
-            var empty = Reply(taskID: "")
+            var empty = Reply(taskID: "", links: links)
             empty.finish(as: .completed, result: nil)
             return stream(empty, with: encoder, place)
         }
@@ -88,7 +88,7 @@ extension PublicConversation {
             let start = Self.bytes(of: encoder.start(first))
             // The start can have earlier messages, which the encoder keeps too.
             func fits(_ reply: Reply) -> Bool { memory.grow(to: 2 * start.count + reply.memoryBytes) }
-            let interrupted = Reply(taskID: first.taskID)
+            let interrupted = Reply(taskID: first.taskID, links: links)
             guard fits(first) else {
                 return try await write(Self.bytes(of: encoder.end(interrupted)) + Encoder.trailer)
             }

@@ -5,6 +5,7 @@ import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
+import Storage
 import SwiftProtobuf
 import Telemetry
 
@@ -12,16 +13,19 @@ import Telemetry
 extension PublicConversation {
     func createTurn() async throws(Problem) -> Answer {
         try requireOwnPath()
-        let body = try JSONNode.object(call.body, fields: ["value", "if_busy"], limits, opaque: ["value"])
+        let body = try JSONNode.object(call.body, fields: ["value", "files", "if_busy"], limits, opaque: ["value"])
         guard let value = body["value"] else { throw .invalid("value", "is required") }
         let policy = body["if_busy"].map { $0.stringValue ?? "" } ?? "queue"
         guard ["queue", "reject"].contains(policy) else {
             throw .invalid("if_busy", "must be queue or reject with a conversation token; cancel the turn to stop it")
         }
+        guard case .array(let files) = body["files"]?.value ?? .array([]) else {
+            throw .invalid("files", "must be an array of files")
+        }
         let place = try placeForWait()
         defer { withExtendedLifetime(place) {} }
         let accepted = try await send(
-            Array(call.body[value.range]), rejectsIfBusy: policy == "reject", key: call.idempotencyKey(limits: limits))
+            Array(call.body[value.range]), files: files.map { ($0["id"] ?? $0).stringValue ?? "" }, rejectsIfBusy: policy == "reject", key: call.idempotencyKey(limits: limits))
         let key = accepted.isReplayed ? try await turn(accepted.key.id).key : accepted.key
         try await wait(for: key)
         var answer = try await document(of: key, status: 201)
@@ -48,6 +52,7 @@ extension PublicConversation {
                     json.field("task_id", element.turn.taskID)
                     json.field("sender", element.turn.publicSender)
                     json.field("message", raw: element.message)
+                    json.field("files", raw: routes.privacy.redacted(json: element.turn.files.json.written()))
                     json.field("created_at", WallTime(unsigned: element.turn.createdWall).rfc3339)
                 }
             }
@@ -90,7 +95,7 @@ extension PublicConversation {
         return try await document(of: key, status: 202)
     }
 
-    private func requireOwnPath() throws(Problem) {
+    func requireOwnPath() throws(Problem) {
         let named = call.parameters + [call.query["team"] ?? name.team, call.query["user"] ?? name.user]
         guard named.map({ Array($0.utf8) }) == [name.agent, name.key, name.team, name.user].map({ Array($0.utf8) })
         else {

@@ -13,9 +13,10 @@ import TextEncoding
 /// All that a conversation token can change: it sends, stops and decides.
 extension PublicConversation {
     /// - Parameter key: makes it safe to repeat, also with another token of the conversation.
-    func send(_ value: [UInt8], rejectsIfBusy: Bool = false, key: String? = nil, messageKey: UInt64 = 0)
-        async throws(Problem) -> TaskCommands.Accepted
-    {
+    /// - Parameter files: the IDs of files that tokens have uploaded.
+    func send(
+        _ value: [UInt8], files: [String], rejectsIfBusy: Bool = false, key: String? = nil, messageKey: UInt64 = 0
+    ) async throws(Problem) -> TaskCommands.Accepted {
         try await authorize([.createTasks])
         let limit = token.spec.limits.messageBytes
         guard value.count <= limit else {
@@ -26,6 +27,7 @@ extension PublicConversation {
         message.body = JSONWriter.document { json in
             json.object { json in
                 json.field("value", raw: value)
+                if !files.isEmpty { json.field("files", strings: files) }
                 if rejectsIfBusy { json.field("if_busy", "reject") }
             }
         }
@@ -39,6 +41,7 @@ extension PublicConversation {
             if !accepted.isReplayed { routes.messages.increment() }
             return accepted
         } catch {
+            if !error.fields.isEmpty, error.fields.allSatisfy({ ["files", "value"].contains($0.field) }) { throw error }
             // These name the creator, its team or its key.
             throw [.forbidden, .invalid, .overloaded].contains(error.code) ? Problem(error.code) : error
         }
@@ -109,11 +112,16 @@ extension PublicConversation {
             if try await text(of: known) == message.text { return known.key }
         }
         // A client keeps the ID of a message that its user edits.
-        let identity: JSONValue = [.string(message.id), .string(message.text)]
+        let files = try message.attachments.map { attachment throws(Problem) in
+            try attachment.reference(among: request.contents, of: destination).id
+        }
+        let identity = JSONValue.array(([message.id, message.text] + files).map(JSONValue.string))
         let key = Digest.sha256(identity.written()).prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
         if let earlier = try await turn(ofMessage: key) { return earlier }
         do throws(Problem) {
-            return try await send(JSONValue.string(message.text).written(), messageKey: key).key
+            if !files.isEmpty { try requireAllowance() }
+            for attachment in message.attachments { try await store(attachment, from: request) }
+            return try await send(JSONValue.string(message.text).written(), files: files, messageKey: key).key
         } catch {
             // Another request may have sent it meanwhile.
             guard let earlier = try await turn(ofMessage: key) else { throw error }

@@ -26,15 +26,19 @@ struct PublicConversation: RequestHandler {
     let routes: ChatRoutes
     let call: Call
     let token: ConversationTokenRecord
+    /// A revision at which the token was valid. A deletion of the conversation follows it.
+    let revision: UInt64
 
     var context: APIContext { routes.context }
     var name: ConversationName { token.spec.name }
 
     /// The read is linearizable, so that a page finds on any node what it has sent through another.
     init(_ call: Call, _ routes: ChatRoutes) async throws(Problem) {
-        guard let id = call.caller.conversationToken, let token = try await routes.newest().conversationToken(id) else {
+        let state = try await routes.newest()
+        guard let id = call.caller.conversationToken, let token = state.conversationToken(id) else {
             throw Problem(AccessRefusal.expired)
         }
+        revision = state.revision.rawValue
         self.routes = routes
         self.call = call
         self.token = token
@@ -125,7 +129,7 @@ struct PublicConversation: RequestHandler {
     /// A reply that is cut at the limit counts as running.
     func reply(to key: TaskKey, limit: Int = .max) async throws(Problem) -> Reply {
         try await Problem.offLoop {
-            var reply = Reply(taskID: key.id)
+            var reply = Reply(taskID: key.id, links: links)
             while true {
                 let page = try await streams.page(of: key, from: reply.cursor)
                 try await add(page, of: key, to: &reply)
@@ -137,9 +141,7 @@ struct PublicConversation: RequestHandler {
     func add(_ page: StreamPage, of key: TaskKey, to reply: inout Reply) async throws(Problem) {
         reply.add(page)
         if let status = page.status {
-            // An agent that streams its text usually returns it too.
-            let result = reply.hasText ? nil : try await outcome(of: key).result
-            return reply.finish(as: status, result: result)
+            return reply.finish(as: status, result: try await outcome(of: key).result)
         }
         let state = cluster.state
         guard !page.hasMore, let task = state.task(key), state.streamEnd(of: key) <= reply.cursor.offset,
@@ -163,7 +165,7 @@ struct PublicConversation: RequestHandler {
                 continue
             }
             let exchange = Exchange(
-                text: try await text(of: turn), sender: turn.record.publicSender, reply: reply)
+                text: try await text(of: turn), files: turn.record.files.map(links.link), sender: turn.record.publicSender, reply: reply)
             bytes += exchange.text.utf8.count + exchange.reply.byteCount
             exchanges.append(exchange)
         }

@@ -1,5 +1,7 @@
 import ClusterState
 import JSON
+import Storage
+import SwiftProtobuf
 
 /// An open request that the holder of a token may decide.
 struct PublicApproval: Sendable {
@@ -35,6 +37,7 @@ struct Reply: Sendable {
         case text(String)
         case tool(Tool)
         case data(JSONValue)
+        case file(LinkedFile)
 
         var isText: Bool { if case .text = self { true } else { false } }
         var tool: Tool? { if case .tool(let tool) = self { tool } else { nil } }
@@ -46,6 +49,7 @@ struct Reply: Sendable {
         case waitingApproval = "waiting_approval"
     }
 
+    private static let mostFiles = 1_000
     static let failure = "The reply failed."
     static let toolFailure = "The tool call did not finish."
     static let interruption = "The connection ended before the reply. Reconnect to get the rest."
@@ -61,9 +65,13 @@ struct Reply: Sendable {
     private var isTruncated = false
     /// Their places in `parts`, by the ID that the agent has given them.
     private var runningTools: [String: Int] = [:]
+    /// The files that it names, each once.
+    private(set) var files: [FileReference] = []
+    private let links: FileLinks
 
-    init(taskID: String) {
+    init(taskID: String, links: FileLinks) {
         self.taskID = taskID
+        self.links = links
     }
 
     var hasText: Bool { parts.contains(where: \.isText) }
@@ -96,6 +104,7 @@ struct Reply: Sendable {
         edition += 1
         parts = isTruncated ? [.text("…")] : []
         runningTools = [:]
+        files = []
         for value in entries.compactMap(\.value) { add(item: value) }
     }
 
@@ -108,18 +117,31 @@ struct Reply: Sendable {
         case .result(let id, let value, let hasFailed):
             guard let index = runningTools.removeValue(forKey: id) else { return }
             finishTool(at: index, as: hasFailed ? .failed : .finished(value ?? .null))
+            addFiles(in: value ?? .null)
         case nil: add(value: item)
         }
     }
 
     private mutating func add(value: JSONValue) {
-        guard let piece = value.stringValue else { return parts.append(.data(value)) }
+        guard let piece = value.stringValue else {
+            if FileReference(value) == nil { parts.append(.data(value)) }
+            return addFiles(in: value)
+        }
         guard !piece.isEmpty else { return }
         guard case .text(var text)? = parts.last else { return parts.append(.text(piece)) }
         // Without the array's reference, the text grows in place.
         parts.removeLast()
         text += piece
         parts.append(.text(text))
+    }
+
+    /// The arguments of a tool are a model's output, so a file that they name is not added.
+    private mutating func addFiles(in value: JSONValue) {
+        for file in FileReference.all(in: value).prefix(Self.mostFiles - files.count)
+        where !files.contains(where: { $0.id == file.id }) {
+            files.append(file)
+            parts.append(.file(links.link(to: file)))
+        }
     }
 
     private mutating func finishTool(at index: Int, as state: Tool.State) {
@@ -137,10 +159,13 @@ struct Reply: Sendable {
         status = .waitingApproval
     }
 
-    /// - Parameter result: JSON to add to the reply.
+    /// - Parameter result: the JSON that the agent has returned.
     mutating func finish(as end: TaskStatus, result: [UInt8]?) {
         for index in parts.indices { finishTool(at: index, as: .failed) }
-        if let result, let value = JSONValue.read(result), value != .null {
+        if let result, hasText {
+            // An agent that streams its text usually returns it too.
+            addFiles(in: FileReference.all(in: result).json)
+        } else if let result, let value = JSONValue.read(result), value != .null {
             byteCount += result.count
             add(value: value)
         }
@@ -151,6 +176,7 @@ struct Reply: Sendable {
 /// A public turn with its message.
 struct Exchange: Sendable {
     let text: String
+    let files: [LinkedFile]
     let sender: String
     let reply: Reply
 

@@ -18,7 +18,12 @@ extension GatewayRoutes {
     private func complete<Format: ClientFormat>(_ call: Call, as type: Format.Type, _ replayable: ReplayableCall?)
         async throws(Problem) -> Answer
     {
-        let (format, request) = try await read(call, as: type)
+        var withFiles = call
+        let files = try await files(in: call, dialect: Format.dialect)
+        if let files { withFiles.body = files.body }
+        let memory = files?.memory
+        defer { withExtendedLifetime(memory) {} }
+        let (format, request) = try await read(withFiles, as: type, files: files)
         let settings = router.settings
         let choice = try ModelChoice(request.model, among: router.providers, aliases: settings.aliases) {
             $0.chatModels
@@ -39,7 +44,8 @@ extension GatewayRoutes {
                 let opened = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
                     try await router.stream(request.chat, options)
                 }
-                return stream(opened, format, identity, redacting(meter, request, opened.provider, opened.changes))
+                let meter = redacting(meter, request, opened.provider, opened.changes)
+                return stream(opened, format, identity, meter, holding: memory)
             }
             completion = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
                 try await router.complete(request.chat, options)
@@ -68,14 +74,14 @@ extension GatewayRoutes {
     /// A longer body takes too long to parse on an event loop.
     private static let inlineBodyBytes = 256 << 10
 
-    private func read<Format: ClientFormat>(_ call: Call, as type: Format.Type) async throws(Problem) -> (
-        format: Format, request: ModelRequest
-    ) {
-        guard call.body.count > Self.inlineBodyBytes else { return try parse(call) }
-        return try await Problem.offLoop { try parse(call) }
+    private func read<Format: ClientFormat>(_ call: Call, as type: Format.Type, files: RequestFiles? = nil)
+        async throws(Problem) -> (format: Format, request: ModelRequest)
+    {
+        guard call.body.count > Self.inlineBodyBytes else { return try parse(call, files) }
+        return try await Problem.offLoop { try parse(call, files) }
     }
 
-    private func parse<Format: ClientFormat>(_ call: Call) throws(Problem) -> (format: Format, request: ModelRequest) {
+    private func parse<Format: ClientFormat>(_ call: Call, _ files: RequestFiles?) throws(Problem) -> (format: Format, request: ModelRequest) {
         let members = try promptBody(call)
         let format = try Format(members)
         var request = format.request
@@ -86,6 +92,7 @@ extension GatewayRoutes {
         original.operation = Format.operation
         original.essentialParameters = request.essential.map(\.name)
         request.chat.original = original
+        files?.describe(in: &request.chat)
         request.affinity = Affinity(call, body: members)
         request.chat.placeholderOwner = "\(call.tenant)/\(call.caller.name)"
         return (format, request)

@@ -10,9 +10,11 @@ extension GatewayRoutes {
     private static let comment = Array(": ping\n\n".utf8)
 
     func stream<Format: ClientFormat>(
-        _ stream: RoutedStream, _ format: Format, _ identity: ResponseIdentity, _ meter: TaskMeter?
+        _ stream: RoutedStream, _ format: Format, _ identity: ResponseIdentity, _ meter: TaskMeter?,
+        holding memory: PromptMemory?
     ) -> Answer {
         var head = Answer.stream(type: "text/event-stream") { write in
+            defer { withExtendedLifetime(memory) {} }
             let restorer = PlaceholderRestorer(stream.changes, of: format.request.chat)
             if stream.hasOriginalMessages {
                 var relay = format.relay(model: stream.model, identity, restorer: restorer)

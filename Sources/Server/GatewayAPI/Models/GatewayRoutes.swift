@@ -1,5 +1,5 @@
 package import APICore
-import APISupport
+package import APISupport
 import Access
 import HTTPTypes
 package import Orchestration
@@ -14,8 +14,12 @@ package struct GatewayRoutes: RouteGroup, RequestHandler {
     let router: ProviderRouter
     let journal: JournalRecorder
     let replay: ModelReplay
+    let fileAccess: FileAccess
 
-    package init(_ context: APIContext, router: ProviderRouter, journal: JournalRecorder, files: FileStore?) {
+    package init(
+        _ context: APIContext, router: ProviderRouter, journal: JournalRecorder, files: FileStore?, access: FileAccess
+    ) {
+        fileAccess = access
         self.context = context
         self.router = router
         self.journal = journal

@@ -10,7 +10,7 @@ struct GatewayFeature: NodeFeature {
     init(_ settings: NoSettings, on node: NodeParts, api: BaseAPI) {
         let router = node.providers.router
         routeGroups = [
-            GatewayRoutes(api.context, router: router, journal: node.journal, files: node.files),
+            GatewayRoutes(api.context, router: router, journal: node.journal, files: node.files, access: api.files),
             ProviderRoutes(api.context, router: router, catalogue: node.configuration.catalogue),
             ProviderChecks(api.context, router: router),
         ]

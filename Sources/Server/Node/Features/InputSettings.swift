@@ -13,8 +13,12 @@ struct InputSettings: SettingGroup {
             "Maximum size of an upload, a downloaded file or a fetched repository."
         ),
         (
+            "inputs.file_megabytes", 1...1 << 10, FileLimits().attachmentBytes >> 20,
+            "Maximum size of one file of a task or a conversation."
+        ),
+        (
             "inputs.quota_megabytes", 1...1 << 30, FileLimits().quotaBytes >> 20,
-            "Maximum total size of one user's uploads, large checkpoints and large results."
+            "Maximum total size of one user's uploads, files, large checkpoints and large results."
         ),
         (
             "inputs.upload_hours", 1...87_600, Int(FileLimits().uploadLifetime / .seconds(3_600)),
@@ -72,7 +76,7 @@ struct InputSettings: SettingGroup {
                 meaning: "Where fetched input is kept while a step runs. Empty: $TMPDIR or /tmp."),
             Setting(
                 key: "secrets.keyring_file", kind: .text, standard: "",
-                meaning: "Keys that encrypt secrets, large checkpoints and resume data; the same on every node. "
+                meaning: "Keys that encrypt secrets, files, large checkpoints and resume data; the same on every node. "
                     + "Empty: the file `keyring` beside http.api_key_file. Without it, secrets are unavailable and "
                     + "the rest is stored unencrypted."),
         ]
@@ -105,6 +109,7 @@ struct InputSettings: SettingGroup {
         (limits.uploadBytes, limits.quotaBytes) = (
             self["inputs.upload_megabytes"] << 20, self["inputs.quota_megabytes"] << 20
         )
+        limits.attachmentBytes = self["inputs.file_megabytes"] << 20
         limits.uploadLifetime = .seconds(self["inputs.upload_hours"] * 3_600)
         limits.findingsLifetime = .seconds(self["inputs.findings_days"] * 86_400)
         return limits

@@ -130,7 +130,7 @@ final class NodeParts: Sendable {
             clock: { [cluster] in cluster.wallTime }, logger: logger)
         var services = APIServices(
             accounts: accounts.access, catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
-            automation: automation)
+            automation: automation, journal: journal)
         services.store = stores?.history.tasks
         services.history = stores?.history
         services.cache = cache

@@ -27,9 +27,10 @@ extension NodeConfiguration {
 
     public var keyringFile: String { inputs.keyringFile(beside: apiKeyFile) }
 
-    var scratch: ScratchDirectory {
-        let base = inputs.scratchDirectory.isEmpty ? FileManager.default.temporaryDirectory.path : inputs.scratchDirectory
-        return ScratchDirectory(in: base, node: URL(filePath: dataFolder).absoluteURL.path)
+    var scratch: ScratchDirectory { ScratchDirectory(in: scratchBase, node: URL(filePath: dataFolder).absoluteURL.path) }
+
+    var scratchBase: String {
+        inputs.scratchDirectory.isEmpty ? FileManager.default.temporaryDirectory.path : inputs.scratchDirectory
     }
 }
 

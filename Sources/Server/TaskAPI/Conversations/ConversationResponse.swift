@@ -38,12 +38,15 @@ struct TurnResponse {
     let turn: TurnRecord
     /// The redacted JSON of the message.
     let message: [UInt8]
+    /// The redacted JSON of the references.
+    let files: [UInt8]
 
     static let shape = ResponseShape<Self>([
         .integer("number") { $0.turn.number },
         .string("task_id") { $0.turn.taskID },
         .string("sender") { $0.turn.sender },
         .json("message", Schemas.anything) { $0.message[...] },
+        .json("files", Schemas.files) { $0.files[...] },
         .time("created_at") { WallTime(unsigned: $0.turn.createdWall) },
     ])
 }

@@ -23,6 +23,17 @@ extension ConversationRoutes {
         return answer
     }
 
+    func upload(_ call: Call) async throws(Problem) -> Answer {
+        let name = try await authorizedName(call, for: Self.reading)
+        _ = try await submission.conversationAgent(name.agent, call)
+        let owner = FileOwner.conversation(name, revision: try await newest().revision.rawValue)
+        let files = submission.fileAccess
+        guard try await files.mayRead(owner, call) else {
+            throw Problem(.forbidden, "the permissions task:execute and task:read are required")
+        }
+        return try await files.receive(call, at: FileDestination(owner, tenant: call.tenant, user: call.caller.name))
+    }
+
     func readConversation(_ call: Call) async throws(Problem) -> Answer {
         let conversation = try await findReadable(call)
         let value = try await conversation.state.bytes(of: conversation.record.state)
@@ -59,7 +70,8 @@ extension ConversationRoutes {
         var bytes = 0
         for turn in turns where bytes < Self.turnPageBytes {
             let message = try await state.bytes(of: turn.message)
-            shown.append(TurnResponse(turn: turn, message: privacy.redacted(json: message)))
+            let files = privacy.redacted(json: turn.files.json.written())
+            shown.append(TurnResponse(turn: turn, message: privacy.redacted(json: message), files: files))
             bytes += message.count
         }
         return .json { json in
@@ -74,7 +86,17 @@ extension ConversationRoutes {
         command.requestedBy = call.caller.name
         // A conversation can have tokens before its first message.
         try await endTokens(of: command.name, call)
-        guard try await reader.exists(command.name, tenant: call.tenant, in: newest()) else { throw Self.missing }
+        let state = try await newest()
+        guard try await reader.exists(command.name, tenant: call.tenant, in: state) else {
+            // It can also have files.
+            if let store = try? submission.fileAccess.store() {
+                let label = ConversationDigest(command.name, tenant: call.tenant).description
+                try await Problem.offLoop {
+                    try await store.discardFiles(ofOwner: label, before: state.revision.rawValue + 1)
+                }
+            }
+            throw Self.missing
+        }
         // This fails while PostgreSQL is down, when nothing could stop the descendants of these turns.
         var erasure = TasksErased()
         erasure.requestedBy = call.caller.name

@@ -59,6 +59,12 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                     .init(409, "The conversation is busy, or a limit is reached.", schema: "Problem"),
                 ], handler: send),
             Route(
+                method: .post, path: "\(path)/files", access: .needs(.createTasks), traits: RouteTraits(log: .failures),
+                operation: "create_conversation_file",
+                summary: "Store the request body as a file of a conversation, for a message. Also needs task:execute.",
+                query: FileAccess.uploadQuery + owner, body: .stream,
+                responses: [.init(201, "The file's reference.", schema: "File")], handler: upload),
+            Route(
                 method: .get, path: path, access: .needs(.executeTasks), operation: "read_conversation",
                 summary: "Get a conversation with its state.", query: owner + [.consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "The conversation.", schema: "Conversation")], handler: readConversation),

@@ -32,6 +32,7 @@ extension TaskRoutes {
         if !cluster.state.supportsSuspensions {
             try await newest().require(version: ClusterState.suspensionsSince, for: "a message")
         }
+        try await provideFiles(in: call, to: key)
         var command = MessageSent(json: Array(call.body[value.range]), on: topic, to: key.id, from: call.caller.name)
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         switch try await commands.propose(.messageSent(command), call) {
@@ -45,6 +46,18 @@ extension TaskRoutes {
             let stored = try await tasks.stored(key).get()
             throw undelivered(stored.map { .wrongState($0.status) } ?? .unknownTask)
         case .rejected(let rejection): throw undelivered(rejection)
+        }
+    }
+
+    /// Copies the files that a message names to its task, if the sender may read them.
+    private func provideFiles(in call: Call, to key: TaskKey) async throws(Problem) {
+        let files = submission.fileAccess
+        let references = try files.references(in: call.body)
+        guard !references.isEmpty, let task = try await newest().task(key), !task.status.isTerminal else { return }
+        let destination = FileDestination(try await files.owner(of: key), tenant: key.tenant, user: call.caller.name)
+        for reference in references {
+            let source = try await files.provide(reference.id, to: destination, for: call)
+            if let source, case .user = source.owner { try? await files.store().files.discard(source.stored.id) }
         }
     }
 

@@ -145,9 +145,11 @@ extension WorkRoutes {
             "description": .string(task.description_p), "parameters": parameters ?? [:], "before": comparison.before,
             "after": after, "target": task.target.isEmpty ? .null : .string(task.target),
         ]
+        if !task.files.isEmpty { pair["files"] = task.files.json }
         if let turn = try await record.turn(reading: values) {
             let start = JSONValue.read([UInt8](turn.start))
             pair["message"] = start?["message"]
+            if let files = start?["files"] { pair["files"] = files }
             pair["state"] = start?["state"]
             pair["history"] =
                 (try? await recentHistory(before: turn, of: record.task.key)).map(JSONValue.array) ?? .null
@@ -155,6 +157,7 @@ extension WorkRoutes {
         do throws(Problem) {
             let scorer = try await children.prepare(
                 scoring: JSONValue(members: pair), for: backtest.spec, team: task.team)
+            try await copyFiles(in: JSONValue(members: pair), of: job.task.key, toScorer: scorer.taskID, backtest.spec)
             report.scoreTaskID = scorer.taskID
             report.scoreTask = scorer.spec
             report.scoreTask.tags = [backtest.name, job.task.key.id]

@@ -71,9 +71,27 @@ extension AccessControl {
         return holder
     }
 
+    /// Signs a text, so that a link can stand for the token where a browser sends no header.
+    public func signature(of text: String, forToken id: UInt64) -> String? {
+        guard let spec = log.state.conversationToken(id)?.spec else { return nil }
+        let key = Array(spec.secretDigest) + binding(of: spec)
+        return Hexadecimal.text(KeyedHash.code(key: key, Array(text.utf8)))
+    }
+
+    /// The holder of the token that has signed the text; nil once the token has ended.
+    public func holder(ofToken id: UInt64, signing text: String, with signature: String) -> Principal? {
+        guard !isIsolated, let expected = self.signature(of: text, forToken: id),
+            KeyedHash.areEqual(Array(expected.utf8), Array(signature.utf8))
+        else { return nil }
+        return holder(ofToken: id)
+    }
+
+    private func binding(of spec: ConversationTokenSpec) -> [UInt8] {
+        spec.credential.isEmpty ? operatorKey?.digest ?? [] : Array(spec.credential.utf8)
+    }
+
     /// The state does not know the operator key, so the digest makes its tokens end when it is replaced.
     private func digest(of token: ConversationToken, _ spec: ConversationTokenSpec) -> [UInt8] {
-        let binding = spec.credential.isEmpty ? operatorKey?.digest ?? [] : Array(spec.credential.utf8)
-        return Digest.sha256(Array(token.secret.utf8) + binding)
+        Digest.sha256(Array(token.secret.utf8) + binding(of: spec))
     }
 }

@@ -23,7 +23,7 @@ struct AdaptedRequest: Sendable {
         request = original
         self.provider = provider
         adaptParameters(provider)
-        adaptContent(provider.dialect, quirks)
+        try adaptContent(provider.dialect, quirks)
         try adaptTools(provider.dialect, quirks)
         adaptFormat(provider.dialect, quirks)
         adaptStops(provider.dialect, quirks)
@@ -55,10 +55,12 @@ struct AdaptedRequest: Sendable {
 
     var isTranslated: Bool { request.original == nil }
 
-    private mutating func adaptContent(_ dialect: Dialect, _ quirks: ProviderQuirks) {
+    private mutating func adaptContent(_ dialect: Dialect, _ quirks: ProviderQuirks) throws(ProviderFailure) {
         if isTranslated, dialect != .openAIResponses { request.mergeSystemMessages() }
+        if request.omitsOlderFiles { dropped.append(ChatRequest.olderFiles) }
         guard request.fileCount > 0 else { return }
-        let readsPDFs = dialect.readsPDFs && quirks.takesImages != false
+        let hasStoredFiles = !request.storedFileTypes.isEmpty
+        let readsPDFs = provider.reads(FileSource.pdfType) ?? hasStoredFiles
         for position in request.messages.indices {
             for (index, part) in request.messages[position].parts.enumerated() {
                 let omitted: String? =
@@ -68,6 +70,7 @@ struct AdaptedRequest: Sendable {
                     case .file(let file): !isTranslated || readsPDFs && file.pdf != nil ? nil : file.kind
                     }
                 guard let omitted else { continue }
+                guard !hasStoredFiles else { throw .refused(.unsupported, "the model cannot read \(omitted) content") }
                 request.messages[position].parts[index] = .note(omitting: omitted)
                 dropped.append("content.\(omitted)")
                 isEmulated = true
@@ -212,6 +215,9 @@ struct AdaptedRequest: Sendable {
 }
 
 extension ChatRequest {
+    /// The name under which `omitsOlderFiles` is reported as dropped.
+    public static let olderFiles = "content.older_files"
+
     /// Of JSON with identifiers, for a small vocabulary: few prompts have more tokens than this predicts.
     public static let bytesPerDenseToken: Int = 2
 

@@ -239,6 +239,7 @@
   reasoning_effort_with_tools: none
   format_with_tools: true
   images: true
+  pdfs: true
   reasoning_tokens: 16000
 
 - id: anthropic

@@ -34,6 +34,10 @@ public struct ChatRequest: Sendable, Hashable {
     public var placeholderOwner: String?
     /// The values that redaction has replaced, by placeholder.
     public var redactedValues: [String: String] = [:]
+    /// The types of the stored files in the messages. Unlike other content, no note may take their place.
+    public var storedFileTypes: Set<String> = []
+    /// Whether notes have replaced older stored files, because the request would have been too large.
+    public var omitsOlderFiles = false
 
     public init(
         _ messages: [ChatMessage], tools: [ToolDefinition] = [], toolChoice: ToolChoice = .automatic,
@@ -79,6 +83,8 @@ public struct ChatMessage: Sendable, Hashable {
     public var toolCallID: String?
     /// Of an assistant: what it thought. Some providers want it back while tools are at work.
     public var reasoning: String?
+    /// The references of the stored files among its parts, for the journal.
+    public var fileReferences: [JSONValue] = []
 
     public init(
         _ role: Role, _ text: String, toolCalls: [ToolCall] = [], toolCallID: String? = nil, reasoning: String? = nil

@@ -7,6 +7,15 @@ public enum ContentPart: Sendable, Hashable {
     public var text: String? { if case .text(let text) = self { text } else { nil } }
     var image: ImageSource? { if case .image(let image) = self { image } else { nil } }
 
+    /// The content of an inline image or PDF.
+    public var base64: String? {
+        switch self {
+        case .text: nil
+        case .image(let image): image.inline?.base64
+        case .file(let file): file.pdf
+        }
+    }
+
     public func redacted(by redact: (String) -> String) -> ContentPart {
         switch self {
         case .text(let text): .text(redact(text))
@@ -25,7 +34,10 @@ public enum ContentPart: Sendable, Hashable {
 
 /// A document, a recording or another file in a message. Only inline PDFs can be translated.
 public struct FileSource: Sendable, Hashable {
-    public static let pdfPrefix = "data:application/pdf;base64,"
+    public static let pdfType = "application/pdf"
+    public static let pdfPrefix = "data:\(pdfType);base64,"
+    /// The recordings that chat completions take, with the format's name.
+    public static let audioFormats = ["audio/mp3": "mp3", "audio/mpeg": "mp3", "audio/wav": "wav", "audio/x-wav": "wav"]
 
     /// The client's name for the type of block.
     let kind: String

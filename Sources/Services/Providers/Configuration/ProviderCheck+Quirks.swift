@@ -13,6 +13,7 @@ extension ProviderCheck {
         quirks.takesFormatWithTools = settings.formatWithTools ?? (dialect == .cohereChat ? false : nil)
         quirks.takesStop = settings.stop ?? quirks.takesStop
         quirks.takesImages = settings.images
+        quirks.takesPDFs = settings.pdfs
         quirks.takesDeveloperRole = settings.developerRole ?? quirks.takesDeveloperRole
         quirks.allowedParameters = Set(settings.allowParameters ?? [])
         quirks.cachesPrompts = settings.promptCaching ?? quirks.cachesPrompts

@@ -10,6 +10,8 @@ public struct ProviderQuirks: Sendable, Hashable {
     public var takesStop = true
     /// Nil if that is not known.
     public var takesImages: Bool?
+    /// Nil if the provider declares nothing. Its dialect then decides.
+    public var takesPDFs: Bool?
     /// Output tokens that an agent's call allows for reasoning; nil for the default.
     public var reasoningTokens: Int?
     /// The most inputs in one embeddings call.

@@ -79,6 +79,7 @@ extension ProviderSettings {
             fill(\.formatWithTools)
             fill(\.stop)
             fill(\.images)
+            fill(\.pdfs)
             fill(\.reasoningTokens)
             if filled.dialect == known.dialect { fill(\.reasoningEffortWithTools) }
         }

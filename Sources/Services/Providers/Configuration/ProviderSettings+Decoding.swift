@@ -37,6 +37,7 @@ extension ProviderSettings: Decodable {
         case formatWithTools = "format_with_tools"
         case stop
         case images
+        case pdfs
         case allowParameters = "allow_parameters"
         case promptCaching = "prompt_caching"
         case responses, completions
@@ -141,6 +142,7 @@ extension ProviderSettings: Decodable {
         formatWithTools = value(.formatWithTools)
         stop = value(.stop)
         images = value(.images)
+        pdfs = value(.pdfs)
         allowParameters = list(.allowParameters)
         promptCaching = value(.promptCaching)
         responses = value(.responses)

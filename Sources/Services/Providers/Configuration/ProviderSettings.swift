@@ -64,6 +64,7 @@ public struct ProviderSettings: Sendable, Equatable {
     public var formatWithTools: Bool?
     public var stop: Bool?
     public var images: Bool?
+    public var pdfs: Bool?
     public var allowParameters: [String]?
     public var promptCaching: Bool?
     public var responses: Bool?

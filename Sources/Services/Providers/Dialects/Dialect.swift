@@ -32,7 +32,24 @@ public enum Dialect: String, Sendable, Hashable, CaseIterable {
     /// Whether an image can be given by an http(s) URL.
     var fetchesImages: Bool { self != .geminiContent && self != .ollamaChat }
 
-    var readsPDFs: Bool { self == .anthropicMessages || self == .geminiContent || self == .openAIResponses }
+    /// Nil where it depends on the server: OpenAI takes a `file` part, and most servers with its dialect do not.
+    var readsPDFs: Bool? {
+        switch self {
+        case .anthropicMessages, .geminiContent, .openAIResponses: true
+        case .openAIChat: nil
+        case .cohereChat, .ollamaChat: false
+        }
+    }
+
+    /// The types of images that the vendor documents.
+    var imageTypes: Set<String> {
+        let common: Set<String> = ["image/jpeg", "image/png", "image/webp"]
+        switch self {
+        case .openAIChat, .openAIResponses, .anthropicMessages, .cohereChat: return common.union(["image/gif"])
+        case .geminiContent: return common.union(["image/heic", "image/heif"])
+        case .ollamaChat: return common
+        }
+    }
 
     var wire: any WireDialect.Type {
         switch self {

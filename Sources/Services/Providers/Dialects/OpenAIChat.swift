@@ -57,15 +57,18 @@ enum OpenAIChat: WireDialect {
         ])
     }
 
-    /// Also Cohere's form. Only a message with an image is sent as parts, because some servers take nothing but a string.
+    /// Also Cohere's form. Only a message with a file is sent as parts, because some servers take nothing but a string.
     static func content(_ message: ChatMessage) -> JSONValue {
-        guard message.parts.contains(where: { $0.image != nil }) else { return .string(message.text) }
+        guard message.parts.contains(where: { $0.text == nil }) else { return .string(message.text) }
         return .array(
             message.parts.map { part in
                 switch part {
                 case .text(let text): ["type": "text", "text": .string(text)]
                 case .file(let file):
-                    ["type": "text", "text": .string(ContentPart.note(omitting: file.kind).text ?? "")]
+                    [
+                        "type": "file",
+                        "file": ["filename": "document.pdf", "file_data": .string(FileSource.pdfPrefix + (file.pdf ?? ""))],
+                    ]
                 case .image(let image):
                     [
                         "type": "image_url",

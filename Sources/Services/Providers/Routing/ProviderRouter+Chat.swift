@@ -138,6 +138,10 @@ extension ProviderRouter {
         guard !allowed.isEmpty else { return call }
         let images = request.images
         let permitted = allowed.filter { hooks.acceptsOpaqueContent($0.id) }
+        guard request.storedFileTypes.isEmpty else {
+            try restrict(&call, to: permitted, reading: request.storedFileTypes.sorted())
+            return call
+        }
         let able = permitted.filter { provider in
             images.allSatisfy { $0.isReadable(in: provider.dialect, provider.quirks) }
         }
@@ -147,6 +151,19 @@ extension ProviderRouter {
         try restrict(
             &call, to: [declared, able].first { !$0.isEmpty } ?? permitted, images.isEmpty ? "documents" : "images")
         return call
+    }
+
+    /// A provider that declares nothing is tried only if none declares support.
+    private func restrict(_ call: inout RoutedCall, to providers: [ProviderConfiguration], reading types: [String])
+        throws(RoutingError)
+    {
+        var able = providers
+        for type in types {
+            able = able.filter { $0.reads(type) != false }
+            try restrict(&call, to: able, "files of type \(type)")
+        }
+        let declared = able.filter { provider in types.allSatisfy { provider.reads($0) == true } }
+        if !declared.isEmpty { try restrict(&call, to: declared, "these files") }
     }
 
     private func check(_ request: ChatRequest) throws(RoutingError) {

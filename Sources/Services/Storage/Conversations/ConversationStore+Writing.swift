@@ -18,7 +18,11 @@ extension ConversationStore {
         let advance = PostgresStatement(
             "SELECT advance_conversation_archive($1, $2)::text",
             [.unsigned(batch.archive.through), .unsigned(batch.mark)])
-        let writes = [advance, Self.ending(batch), Self.upserting(rows)] + Self.indexing(heads, mark: batch.mark)
+        var writes = [advance, Self.ending(batch), Self.upserting(rows)] + Self.indexing(heads, mark: batch.mark)
+        if state.machineVersion >= ClusterState.filesSince, !batch.ends.isEmpty {
+            let owners = batch.ends.map { (label: $0.digest.description, before: $0.tombstone.incarnation) }
+            writes.append(PostgresFiles.discardingAttachments(of: owners))
+        }
         let results = try await change(writes + checked.map { Self.gapsStatement(batch.parts[$0].record) }, in: state)
         var command = batch.stored
         for (place, result) in zip(checked, results.dropFirst(writes.count)) {

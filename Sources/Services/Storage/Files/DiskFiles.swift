@@ -64,6 +64,7 @@ public final class DiskFiles: FileBackend {
             $0.values.filter { [.checkpoint, .result].contains($0.kind) && $0.tenant == tenant && $0.name == id }
         }
         for file in files { try await discard(file.id) }
+        try await discardAttachments(ofOwner: id, before: .max)
     }
 
     public func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError) {
@@ -185,5 +186,54 @@ public final class DiskFiles: FileBackend {
         let result: Result<Value, any Error>? = await threads.run { Result(catching: body) }
         guard let result else { throw .unavailable(reason: "too many file operations are waiting") }
         return try result.mapError { $0 as? StorageError ?? .unavailable(reason: "\($0)") }.get()
+    }
+}
+
+extension DiskFiles {
+    public func attachments(_ query: AttachmentQuery) async throws(StorageError) -> [StoredFile] {
+        let found = try await completeAttachments {
+            $0.attachment?.referenceID == query.referenceID && $0.tenant == query.tenant
+                && ($0.name == query.owner || query.includesOtherOwners)
+        }
+        func rank(_ file: StoredFile) -> (Int, Int, Int64) {
+            (file.name == query.owner ? 1 : 0, file.owner == query.user ? 1 : 0, file.createdAt)
+        }
+        return Array(found.sorted { rank($0) > rank($1) }.prefix(AttachmentQuery.limit))
+    }
+
+    public func attachmentSizes(ofOwner owner: String, token: UInt64) async throws(StorageError) -> [Int] {
+        try await completeAttachments { $0.name == owner && $0.attachment?.token == token }.map(\.bytes)
+    }
+
+    public func discardAttachments(ofOwner owner: String, before revision: UInt64) async throws(StorageError) {
+        let files = try await withIndex { index in
+            index.values.filter { $0.name == owner && $0.attachment?.revision ?? .max < revision }
+        }
+        for file in files { try await discard(file.id) }
+    }
+
+    public func attachmentCountsByKey() async throws(StorageError) -> [String: Int] {
+        try await completeAttachments { _ in true }.reduce(into: [:]) { $0[$1.attachment?.keyID ?? "", default: 0] += 1 }
+    }
+
+    public func attachments(notSealedWith keyID: String, from firstID: String, limit: Int)
+        async throws(StorageError) -> [StoredFile]
+    {
+        let found = try await completeAttachments { $0.id >= firstID && $0.attachment?.keyID != keyID }
+        return Array(found.sorted { $0.id < $1.id }.prefix(limit))
+    }
+
+    public func replaceEnvelope(of file: StoredFile) async throws(StorageError) {
+        try await withIndex { [self] index in
+            guard var current = index[file.id] else { return }
+            current.attachment = file.attachment
+            try save(current, in: &index)
+        }
+    }
+
+    private func completeAttachments(where isIncluded: @escaping @Sendable (StoredFile) -> Bool)
+        async throws(StorageError) -> [StoredFile]
+    {
+        try await withIndex { $0.values.filter { $0.kind == .attachment && $0.sha256 != nil && isIncluded($0) } }
     }
 }

@@ -4,6 +4,8 @@ public struct StoredFile: Sendable, Equatable, Codable {
         case upload, findings
         /// A worker's large values. The file's name is the ID of its task.
         case checkpoint, result
+        /// A file of a task or a conversation. Its name is the label of its `FileOwner`.
+        case attachment
 
         var countsTowardsQuota: Bool { self != .findings }
     }
@@ -18,10 +20,12 @@ public struct StoredFile: Sendable, Equatable, Codable {
     public var sha256: String?
     public var createdAt: Int64
     public var expiresAt: Int64
+    /// Nil for the other kinds.
+    public var attachment: AttachmentFields?
 }
 
 /// Where a `FileStore` keeps its files.
-public protocol FileBackend: Sendable {
+public protocol FileBackend: AttachmentIndex {
     var reachesAllNodes: Bool { get }
 
     func create(_ file: StoredFile) async throws(StorageError)

@@ -7,6 +7,8 @@ public struct FileLimits: Sendable, Equatable {
     /// For all uploads of one user.
     public var quotaBytes: Int = 10 << 30
     public var uploadsPerUser: Int = 10_000
+    /// For one file of a task or a conversation.
+    public var attachmentBytes: Int = 100 << 20
     /// Counted from the last task that named the upload.
     public var uploadLifetime: Duration = .seconds(24 * 3_600)
     public var findingsLifetime: Duration = .seconds(30 * 86_400)
@@ -86,9 +88,11 @@ public struct FileStore: Sendable {
 
     /// Removes one batch of expired files, and restarts the lifetime of those in use.
     /// - Parameter limit: a file that expires after this wall time stays, whatever the store's clock says.
-    /// - Returns: how many were removed.
+    /// - Parameter ownerStatus: decides about an attachment whose first lifetime has passed.
+    /// - Returns: how many were removed, or were attachments that stay.
     public func removeExpired(
-        notAfter limit: Int64 = .max, inUse: () -> Set<String>
+        notAfter limit: Int64 = .max, ownerStatus: (StoredFile) async -> FileOwner.Status = { _ in .unknown },
+        inUse: () -> Set<String>
     ) async throws(FileStoreError) -> Int {
         let now = min(limit, time(in: .zero))
         let expired = try await call { backend throws(StorageError) in
@@ -98,10 +102,27 @@ public struct FileStore: Sendable {
         var removed = 0
         for id in expired {
             if spared.contains(CheckpointFile.originalID(of: id)), try await keep(id) { continue }
+            if id.hasPrefix(StoredFile.Kind.attachment.rawValue) { try await extend(id, by: ownerStatus) }
             try await call { backend throws(StorageError) in try await backend.remove(id, ifExpiredAt: now) }
             removed += 1
         }
         return removed
+    }
+
+    /// An attachment is stored before its owner exists. If the owner has come, its deletion removes the attachment.
+    private func extend(_ id: String, by ownerStatus: (StoredFile) async -> FileOwner.Status)
+        async throws(FileStoreError)
+    {
+        guard let file = try await call({ backend throws(StorageError) in try await backend.file(id) }),
+            file.sha256 != nil
+        else { return }
+        let expiry: Int64
+        switch await ownerStatus(file) {
+        case .absent: return
+        case .unknown: expiry = time(in: limits.uploadLifetime)
+        case .present: expiry = time(in: Self.resultLifetime)
+        }
+        _ = try await call { backend throws(StorageError) in try await backend.keep(id, until: expiry) }
     }
 
     private func time(in duration: Duration) -> Int64 {
@@ -143,7 +164,11 @@ extension FileStore {
     }
 
     /// Checks the quota only for an upload.
-    func write(_ newFile: StoredFile, next: () async throws -> [UInt8]?) async throws -> StoredFile {
+    /// - Parameter finish: runs after the last chunk, and before the file is complete.
+    func write(
+        _ newFile: StoredFile, next: () async throws -> [UInt8]?,
+        finish: (inout StoredFile) async throws -> Void = { _ in }
+    ) async throws -> StoredFile {
         var file = newFile
         try await call { backend throws(StorageError) in try await backend.create(file) }
         do {
@@ -157,6 +182,7 @@ extension FileStore {
                     try await append(chunk, to: &file)
                 }
             }
+            try await finish(&file)
             file.sha256 = digest.text
             file.expiresAt = time(in: lifetime(of: file.kind))
             try await requireOpen(call { backend throws(StorageError) in try await backend.complete(file) })
@@ -170,7 +196,7 @@ extension FileStore {
 
     private func lifetime(of kind: StoredFile.Kind) -> Duration {
         switch kind {
-        case .upload: limits.uploadLifetime
+        case .upload, .attachment: limits.uploadLifetime
         case .findings: limits.findingsLifetime
         case .checkpoint: Self.checkpointLifetime
         case .result: Self.resultLifetime

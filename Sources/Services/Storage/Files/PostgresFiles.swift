@@ -23,10 +23,15 @@ public struct PostgresFiles: FileBackend {
     public func create(_ file: StoredFile) async throws(StorageError) {
         // The database's owner is checked only after a statement has run, so a read comes before the first write.
         _ = try await rows("SELECT FROM files LIMIT 0", [])
-        _ = try await writePart(
-            of: file, "INSERT INTO files VALUES ($1, $2, $3, $4, $5, 0, NULL, $6, $7)",
-            [file.id, file.kind.rawValue, file.tenant, file.owner, file.name].map(PostgresValue.text)
-                + [.time(file.createdAt), .time(file.expiresAt)])
+        let texts = [file.id, file.kind.rawValue, file.tenant, file.owner, file.name].map(PostgresValue.text)
+        let values = texts + [.time(file.createdAt), .time(file.expiresAt)]
+        let insert = "INSERT INTO files VALUES ($1, $2, $3, $4, $5, 0, NULL, $6, $7"
+        if let fields = file.attachment {
+            let numbers: [PostgresValue] = [.unsigned(fields.revision), .unsigned(fields.token)]
+            _ = try await writePart(of: file, "\(insert), $8, $9)", values + numbers)
+        } else {
+            _ = try await writePart(of: file, "\(insert))", values)
+        }
     }
 
     public func append(_ chunk: [UInt8], to file: StoredFile) async throws(StorageError) -> Bool {
@@ -43,9 +48,12 @@ public struct PostgresFiles: FileBackend {
     }
 
     public func complete(_ file: StoredFile) async throws(StorageError) -> Bool {
+        let values: [PostgresValue] = [
+            .text(file.id), .int8(Int64(file.bytes)), .text(file.sha256 ?? ""), .time(file.expiresAt),
+        ]
+        if let fields = file.attachment { return try await complete(file, fields, values) }
         let statement = PostgresStatement(
-            "UPDATE files SET sha256 = $3, expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id",
-            [.text(file.id), .int8(Int64(file.bytes)), .text(file.sha256 ?? ""), .time(file.expiresAt)])
+            "UPDATE files SET sha256 = $3, expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id", values)
         return try await !commit(completion(of: file, by: statement)).isEmpty
     }
 
@@ -148,13 +156,15 @@ public struct PostgresFiles: FileBackend {
         return cluster
     }
 
-    private static func file(_ row: PostgresRow) throws(PostgresError) -> StoredFile {
-        StoredFile(
+    static func file(_ row: PostgresRow) throws(PostgresError) -> StoredFile {
+        var file = StoredFile(
             id: try row.decode("file_id"), kind: StoredFile.Kind(rawValue: try row.decode("kind")) ?? .findings,
             tenant: try row.decode("tenant"), owner: try row.decode("owner"), name: try row.decode("name"),
             bytes: try row.decode("bytes"), sha256: try row.decode("sha256"),
             createdAt: try row.decode("created_at", as: PostgresTimestamp.self).microsecondsSinceUnixEpoch,
             expiresAt: try row.decode("expires_at", as: PostgresTimestamp.self).microsecondsSinceUnixEpoch)
+        if file.kind == .attachment, file.sha256 != nil { file.attachment = try AttachmentFields(row) }
+        return file
     }
 }
 

@@ -69,7 +69,8 @@ extension JournalStore {
                 FROM task_log_usage WHERE tenant = $1 AND owner = $2
                 UNION ALL
                 SELECT name, bytes, 0, 0 FROM files
-                WHERE kind IN ('checkpoint', 'result') AND tenant = $1 AND owner = $2 AND expires_at > 'epoch'
+                WHERE (kind IN ('checkpoint', 'result') OR kind = 'attachment' AND starts_with(name, 'task_'))
+                    AND tenant = $1 AND owner = $2 AND expires_at > 'epoch'
                 UNION ALL
                 SELECT key, 0, 0, value::bigint FROM json_each_text($4::text::json)) parts
             GROUP BY task_id ORDER BY sum(value_bytes + log_bytes + history_bytes) DESC, task_id LIMIT $3

@@ -5,7 +5,7 @@ import Telemetry
 public enum WriteKind: String, Sendable, CaseIterable {
     /// The start, a chunk or the end of a worker's large checkpoint or result.
     case valueParts = "value_parts"
-    /// The same for an upload or a full list of findings.
+    /// The same for an upload, a file of a task or conversation, or a full list of findings.
     case uploadParts = "upload_parts"
     case modelCalls = "model_calls"
     case journalEntries = "journal_entries"
@@ -20,7 +20,7 @@ public enum WriteKind: String, Sendable, CaseIterable {
     init(partOf file: StoredFile) {
         switch file.kind {
         case .checkpoint, .result: self = .valueParts
-        case .upload, .findings: self = .uploadParts
+        case .upload, .findings, .attachment: self = .uploadParts
         }
     }
 }

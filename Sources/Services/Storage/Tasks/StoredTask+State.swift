@@ -41,6 +41,7 @@ extension StoredTask {
             startedAt: WallTime(optional: record.startedWall), completedAt: WallTime(optional: record.completedWall),
             createdBy: spec.createdBy, team: spec.team, assignee: spec.assignee, executions: executions)
         tags = spec.tags
+        files = spec.files
         execution.providers = currentExecutions.compactMap(\.provider).withoutRepetition
     }
 

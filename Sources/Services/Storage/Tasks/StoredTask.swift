@@ -43,6 +43,7 @@ public struct StoredTask: Sendable, Equatable {
     /// The user to whom it was reassigned; empty for none.
     public var assignee = ""
     public var tags: [String] = []
+    public var files: [FileReference] = []
     /// Every attempt at every step, by step, then attempt.
     public var executions: [StoredExecution]
 

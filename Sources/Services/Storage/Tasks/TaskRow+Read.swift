@@ -20,6 +20,7 @@ extension TaskRow {
         coalesce(t.execution_metadata ->> 'team', '') AS team,
         coalesce(t.execution_metadata ->> 'assignee', '') AS assignee,
         ARRAY(SELECT jsonb_array_elements_text(t.execution_metadata -> 'tags')) AS tags,
+        (t.execution_metadata -> 'files')::json AS files,
         t.execution_metadata ->> 'node' AS node,
         (t.execution_metadata ->> 'attempt')::bigint AS attempt,
         (t.execution_metadata ->> 'run_attempt')::bigint AS run_attempt,
@@ -74,6 +75,7 @@ extension StoredTask {
             completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"),
             team: try row.decode("team"), assignee: try row.decode("assignee"), executions: [])
         tags = try row.decode("tags")
+        files = try row.json("files").map { FileReference.all(in: $0) } ?? []
         if isPossiblyOutdated {
             result = nil
             summary = nil

@@ -16,7 +16,7 @@ enum TaskRow {
         "completed_at": .timestamptz,
         "created_by": .text, "words": .text, "content_bytes": .int8, "selection": .text, "spec": .bytea,
         "created_revision": .int8, "team": .text, "parent_id": .text, "children": .int8, "descendant_cost": .int8,
-        "versions": .text, "assignee": .text, "tags": .text,
+        "versions": .text, "assignee": .text, "tags": .text, "files": .text,
     ])
 
     /// Writes each task unless PostgreSQL has it from the same or a later revision.
@@ -53,6 +53,7 @@ enum TaskRow {
                 || CASE WHEN team = '' THEN '{}'::jsonb ELSE jsonb_build_object('team', team) END
                 || CASE WHEN assignee = '' THEN '{}'::jsonb ELSE jsonb_build_object('assignee', assignee) END
                 || CASE WHEN tags = '{}' THEN '{}'::jsonb ELSE jsonb_build_object('tags', tags::text[]) END
+                || CASE WHEN files IS NULL THEN '{}'::jsonb ELSE jsonb_build_object('files', files::jsonb) END
                 || CASE WHEN versions IS NULL THEN '{}'::jsonb ELSE jsonb_build_object('versions', versions::jsonb) END
                 || CASE WHEN parent_id IS NULL AND children = 0 AND descendant_cost = 0 THEN '{}'::jsonb
                     ELSE jsonb_build_object(
@@ -115,6 +116,7 @@ enum TaskRow {
             .text(task.team.storable),
             .text(run.parentID), .int8(run.children), .int8(run.descendantCostMicroUSD),
             .json(PinnedVersion.json(of: run.versions)), .text(task.assignee.storable), .arrayLiteral(task.tags),
+            .json(task.files.isEmpty ? nil : task.files.json.written()),
         ]
     }
 

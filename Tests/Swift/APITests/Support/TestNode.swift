@@ -89,7 +89,7 @@ final class TestNode: Sendable {
             policy: journalPolicy, store: nil, state: { cluster.state }, registry: registry, logger: logger)
         var services = APIServices(
             accounts: accounts, catalog: .builtIn(), workspace: try Workspace(roots: [folder.path]), router: router,
-            automation: automation)
+            automation: automation, journal: journal)
         services.store = store
         services.history = history
         services.cache = TieredCache(TieredCache.Settings(), redis: nil, registry: registry, logger: logger)
@@ -119,7 +119,7 @@ final class TestNode: Sendable {
             FindingRoutes(context, tasks: api.tasks, files: files),
             DeadLetterRoutes(context, commands: api.commands), ErrorGroupRoutes(context, store: history?.tasks),
             EventRoutes(context, tasks: api.tasks, history: history, accounts: accounts, progress: api.progress),
-            GatewayRoutes(context, router: router, journal: journal, files: files),
+            GatewayRoutes(context, router: router, journal: journal, files: files, access: api.files),
             ProviderRoutes(context, router: router, catalogue: catalogue), ProviderChecks(context, router: router),
             AgentRoutes(context, catalog: services.catalog, router: router, mcp: nil, database: api.database),
             ClusterRoutes(context, catalog: services.catalog), RollbackRoutes(context, check: nil),
@@ -149,7 +149,7 @@ final class TestNode: Sendable {
             JournalRoutes(context, tasks: api.tasks, journal: reader, files: files),
             ResumeRoute(context, commands: api.commands, journal: journal),
             ConversationRoutes(context, submission: api.submission, journal: journal),
-            UsageRoutes(context, database: api.database), LimitRoutes(context),
+            FileRoutes(api.files), UsageRoutes(context, database: api.database), LimitRoutes(context),
         ]
         groups.append(
             MCPEndpoint(routes: groups.flatMap { $0.routes }, authorizer: api.authorizer, workers: workers.presence))
