@@ -28,15 +28,16 @@ struct Amas: AsyncParsableCommand {
         [
             CommandGroup(
                 name: "Getting started",
-                subcommands: [DevCommand.self, NewCommand.self, RunCommand.self, StatusCommand.self, DashboardCommand.self]),
+                subcommands: [
+                    DevCommand.self, NewCommand.self, RunCommand.self, StatusCommand.self, DashboardCommand.self,
+                ]),
             CommandGroup(
                 name: "Task and agent",
                 subcommands: [
                     TaskCommand.self, ChatCommand.self, ConversationsCommand.self, AgentsCommand.self,
                     WorkersCommand.self, QueuesCommand.self, BacktestCommand.self, ScoresCommand.self,
-                    DeadLettersCommand.self, UploadsCommand.self, QuotasCommand.self, SecretsCommand.self,
-                    KeyringCommand.self,
-                    MCPCommand.self,
+                    DeadLettersCommand.self, FilesCommand.self, UploadsCommand.self, QuotasCommand.self,
+                    SecretsCommand.self, KeyringCommand.self, MCPCommand.self,
                 ]),
             CommandGroup(
                 name: "Provider", subcommands: [ProvidersCommand.self, BreakersCommand.self, UsageCommand.self]),
@@ -125,7 +126,9 @@ struct Amas: AsyncParsableCommand {
 
     /// The tarball and the wheel have Debian's libraries, which know only Debian's place for the certificates.
     private static func findCertificateAuthorities() {
-        let files = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"]
+        let files = [
+            "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+        ]
         guard access("/usr/lib/ssl/certs", F_OK) != 0, let file = files.first(where: { access($0, R_OK) == 0 }) else {
             return
         }

@@ -39,6 +39,16 @@ extension ClusterClient {
     private func send(_ path: String, as name: String, holding content: String? = nil) async throws(CommandFailure)
         -> JSONValue
     {
+        let upload = try await send(path, as: name, to: "/api/v1/uploads?name=\(name.percentEncoded)")
+        let details = [content, Terminal.size(upload.bytes)].compactMap(\.self).joined(separator: ", ")
+        Terminal.error("uploaded \(name) (\(details)) as upload:\(TaskPrinting.plain(upload.response["upload_id"]))")
+        return upload.response
+    }
+
+    /// Streams a file as the body of a POST, and shows progress on a terminal.
+    func send(
+        _ path: String, as name: String, to route: String
+    ) async throws(CommandFailure) -> (response: JSONValue, bytes: Int) {
         let shown = Mutex(-1)
         let body = FileBody(path: path) { sent, total in
             let percent = sent * 100 / total
@@ -50,10 +60,7 @@ extension ClusterClient {
         }
         guard let body else { throw CommandFailure(code: .usage, message: "\(path) is not a readable file") }
         defer { Terminal.progress("") }
-        let upload = try await request(.post, "/api/v1/uploads?name=\(name.percentEncoded)", file: body).body
-        Terminal.progress("")
-        let details = [content, Terminal.size(body.bytes)].compactMap(\.self).joined(separator: ", ")
-        Terminal.error("uploaded \(name) (\(details)) as upload:\(TaskPrinting.plain(upload["upload_id"]))")
-        return upload
+        let response = try await request(.post, route, file: body).body
+        return (response, body.bytes)
     }
 }

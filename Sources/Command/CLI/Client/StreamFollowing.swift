@@ -14,10 +14,12 @@ struct StreamFollowing {
     let options: ClientOptions
     var printing = Printing.live
 
-    /// - Returns: the last page, which has the task's status; nil if the output's reader has stopped.
-    func run(from offset: UInt32 = 0) async throws -> (page: JSONValue, hasText: Bool)? {
+    /// - Returns: the last page, which has the task's status, and the emitted values that refer to files; nil if the
+    ///   output's reader has stopped.
+    func run(from offset: UInt32 = 0) async throws -> (page: JSONValue, hasText: Bool, fileValues: [JSONValue])? {
         let approvals = AwaitedApprovals(client: client, taskID: taskID)
         var hasText = false
+        var files = EmittedFiles()
         var printer = StreamPrinter(printsJSON: options.output == .json)
         defer { printer.endLine() }
         var cursor = "\(offset)"
@@ -32,7 +34,8 @@ struct StreamFollowing {
             }
             let items = page["items"]?.arrayValue ?? []
             hasText = hasText || items.contains { $0["value"]?.stringValue != nil }
-            if page["status"] != nil { return (page, hasText) }
+            files.add(page)
+            if page["status"] != nil { return (page, hasText, files.values) }
             if items.isEmpty { await approvals.look() }
             cursor = page["cursor"]?.stringValue ?? cursor
             try await Task.sleep(for: Self.pollInterval)

@@ -147,6 +147,14 @@ enum TaskPrinting {
         }
     }
 
+    /// One row for each file that the task was given, and for each that its results refer to.
+    private static func fileRows(_ task: JSONValue) -> [[String]] {
+        func rows(_ label: String, _ values: [JSONValue]) -> [[String]] {
+            FileReference.all(in: values).map { [label, "\($0.summary); \($0.downloadCommand) saves it"] }
+        }
+        return rows("attached", task["files"]?.arrayValue ?? []) + rows("file", ResultFiles.inlineData(of: task))
+    }
+
     private static func costRows(_ metadata: JSONValue?) -> [[String]] {
         let own = metadata?["cost_usd"]?.numberValue ?? 0
         guard let children = metadata?["children"]?.integerValue, children > 0 else {
@@ -179,6 +187,7 @@ enum TaskPrinting {
                 "artifacts", "\(artifacts) (amas task get \(plain(task["task_id"])) --artifacts DIR writes them)",
             ])
         }
+        rows += fileRows(task)
         rows += largeResults(task)
         var text = Terminal.table(rows)
         if let output = task["output"]?.stringValue, !output.isEmpty {

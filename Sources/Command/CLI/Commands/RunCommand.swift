@@ -33,6 +33,7 @@ struct RunCommand: AsyncParsableCommand {
     var parameter: [String] = []
     @Option(help: ArgumentHelp("Exit with 1 on a finding of this severity or higher.", valueName: "severity"))
     var failOn: SeverityThreshold?
+    @OptionGroup var attachments: AttachmentOptions
     @Option(help: ArgumentHelp("Write the files that the task generates to this directory.", valueName: "dir"))
     var artifacts: String?
     @Flag(help: "Apply the model's patch to the target on this machine: all of it, or nothing.")
@@ -81,6 +82,9 @@ struct RunCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--remote, --secret and the --baseline of a task need a cluster, not an embedded node")
         }
+        guard !isEmbedded || attachments.isEmpty else {
+            throw ValidationError("--attach is for your own agents, which need a cluster, not an embedded node")
+        }
         let isLocal =
             !remote && target.map { FileManager.default.fileExists(atPath: $0) && !SourceReader.isArchive($0) } == true
         guard !apply || isLocal else {
@@ -118,6 +122,7 @@ struct RunCommand: AsyncParsableCommand {
         case .sarif: Terminal.error(TaskPrinting.plain(task["summary"]))
         }
         try saveArtifacts(of: task)
+        try await saveFiles(of: task)
         try TaskPrinting.checkSuccess(task)
         if apply, let target { try PatchTarget(target).applyPatch(of: task) }
         try failOn?.check(task)
@@ -139,14 +144,23 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
+    /// Only workers create files, so the cluster is still there.
+    private func saveFiles(of task: JSONValue) async throws {
+        guard !isEmbedded, ResultFiles.mayExist(in: task) else { return }
+        let client = try ClientOptions.with(url: url, tokenFile: tokenFile, timeout: timeout).client()
+        let data = try await client.resultData(of: task)
+        var files = ResultFiles(directory: artifacts)
+        try await files.collect(from: data, on: client)
+    }
+
     private func finishedTask() async throws -> JSONValue {
         let dev = DevNodeFile.current?.runningNode()
         let options = ClientOptions.with(url: url, tokenFile: tokenFile, timeout: timeout)
         if !isEmbedded, options.namesCluster(otherThan: dev) {
             return try await submitUploading(to: options.client())
         }
-        // Secrets, uploads and earlier tasks exist only on a node that stays.
-        if remote || inputs.needCluster || target?.hasPrefix("upload:") == true {
+        // Secrets, uploads, files and earlier tasks exist only on a node that stays.
+        if remote || inputs.needCluster || !attachments.isEmpty || target?.hasPrefix("upload:") == true {
             return try await submitUploading(to: options.client())
         }
         let resolved = try RunTarget(target, taskType: type)
@@ -211,8 +225,10 @@ struct RunCommand: AsyncParsableCommand {
             parameters[AgentDeclaration.fixParameter] = true
         }
         members["parameters"] = JSONValue(members: parameters)
+        members["files"] = try await attachments.upload(to: client)
         let body = JSONValue(members: members)
-        let created = try await client.submit(task: body.written(), idempotencyKey: UUID().uuidString)
+        let created = try await client.submit(
+            task: body.written(), idempotencyKey: UUID().uuidString, headers: attachments.headers)
         let id = TaskPrinting.plain(created["task_id"])
         let task = try await TaskFollowing(client: client, taskID: id, notesEvents: false).run()
         // Here, because an embedded node is gone afterwards.

@@ -19,6 +19,7 @@ extension TaskCommand {
             help: ArgumentHelp(
                 "Upload this local file or directory and use it as the target. Honours .gitignore.", valueName: "path"))
         var upload: String?
+        @OptionGroup var attachments: AttachmentOptions
         @Option(name: .long, help: "Idempotency key that makes it safe to repeat the command (default: a random key).")
         var idempotencyKey: String?
         @Flag(name: .long, help: "Wait until the task finishes, then print the report.")
@@ -39,7 +40,8 @@ extension TaskCommand {
             if upload != nil, task.target != nil { throw ValidationError("--upload and --target cannot be combined") }
             if upload != nil, idempotencyKey != nil {
                 throw ValidationError(
-                    "--upload creates a new upload each time; with --idempotency-key, use amas uploads create and --target")
+                    "--upload creates a new upload each time; with --idempotency-key, use amas uploads create and --target"
+                )
             }
             if wait, quiet { throw ValidationError("--quiet and --wait cannot be combined; use amas task watch") }
             if wait, task.hold {
@@ -64,9 +66,16 @@ extension TaskCommand {
                 members["target"] = .string(target)
                 (body, retryOptions) = (try AgentJSON.encode(members), "\(retryOptions), and the target \(target)")
             }
+            if !attachments.isEmpty {
+                guard var members = JSONValue.read(body)?.objectValue, members["files"] == nil else {
+                    throw ValidationError("with --attach, the task must be a JSON object without files")
+                }
+                members["files"] = try await attachments.upload(to: client)
+                body = try AgentJSON.encode(members)
+            }
             let created: JSONValue
             do throws(CommandFailure) {
-                created = try await client.submit(task: body, idempotencyKey: key)
+                created = try await client.submit(task: body, idempotencyKey: key, headers: attachments.headers)
             } catch {
                 guard error.code == .noQuorum || error.code == .timeout else { throw error }
                 throw CommandFailure(

@@ -37,7 +37,7 @@ struct TaskCommand: ParsableCommand {
         @Argument(help: "Task ID.") var id: String
         @Option(
             help: ArgumentHelp(
-                "Write the task's artifacts to this directory. Existing files are not overwritten.",
+                "Write the task's artifacts and its result's files to this directory. Existing files are not overwritten.",
                 valueName: "dir"))
         var artifacts: String?
 
@@ -46,7 +46,14 @@ struct TaskCommand: ParsableCommand {
             let task = try await client.request(.get, "/api/v1/tasks/\(id.percentEncoded)").body
             await TaskReport(task: task, client: client).print(options.output)
             guard let artifacts else { return }
-            for path in try TaskArtifacts(task).write(to: artifacts) { Terminal.error("wrote \(path)") }
+            let data = try await client.resultData(of: task)
+            let generated = TaskArtifacts(task)
+            // Writing no documents fails, which is right only if there are no files either.
+            if !generated.documents.isEmpty || FileReference.all(in: data).isEmpty {
+                for path in try generated.write(to: artifacts) { Terminal.error("wrote \(path)") }
+            }
+            var files = ResultFiles(directory: artifacts)
+            try await files.collect(from: data, on: client)
         }
     }
 

@@ -13,12 +13,18 @@ struct ChatCommand: AsyncParsableCommand {
             Sends each line of standard input as a message. Prints what the turn emits, and its result unless it has \
             emitted text. With -o json, prints each finished turn as one line. Ctrl-D ends the chat; Ctrl-C also \
             leaves a running turn to finish. The exit code is 1 if a turn failed or was cancelled.
+
+            Attachments go with the first message. The files that a turn emits or returns are listed, or saved with \
+            --artifacts.
             """)
 
     @OptionGroup var options: ClientOptions
     @OptionGroup var owner: ConversationOwner
     @Argument(help: "Agent ID.") var agent: String
     @Argument(help: "The conversation's key (default: a new one).") var key: String?
+    @OptionGroup var attachments: AttachmentOptions
+    @Option(help: ArgumentHelp("Write the files of the replies to this directory.", valueName: "dir"))
+    var artifacts: String?
 
     func run() async throws {
         let client = try options.client()
@@ -26,16 +32,35 @@ struct ChatCommand: AsyncParsableCommand {
         if self.key == nil { Terminal.error("the key of this conversation is \(key)") }
         let input = BlockingThreads(name: "amas-input", threads: 1, waiting: 1)
         var unfinished = 0
+        var unsent = try await attachments.upload(to: client) { name in
+            owner.path(agent: agent, key: key, suffix: "/files", query: [name])
+        }
+        var files = ResultFiles(directory: artifacts)
+        var hasUnsavedFiles = false
         while let line = await input.run(Self.readMessage) {
             guard !line.allSatisfy(\.isWhitespace) else { continue }
+            var message: [String: JSONValue] = ["value": .string(line)]
+            message["files"] = unsent
+            var headers = [HTTPHeader("idempotency-key", UUID().uuidString)]
+            if unsent != nil { headers += attachments.headers }
+            unsent = nil
             let turn = try await client.request(
-                .post, owner.path(agent: agent, key: key, suffix: "/messages"), body: ["value": .string(line)],
-                headers: [HTTPHeader("idempotency-key", UUID().uuidString)])
-            if try await !printReply(of: TaskPrinting.plain(turn.body["task_id"]), client) { unfinished += 1 }
+                .post, owner.path(agent: agent, key: key, suffix: "/messages"), body: JSONValue(members: message),
+                headers: headers)
+            let reply = try await printReply(of: TaskPrinting.plain(turn.body["task_id"]), client)
+            if !reply.isCompleted { unfinished += 1 }
+            do {
+                try await files.collect(from: reply.values, on: client)
+            } catch let failure as CommandFailure {
+                Terminal.error("[\(failure.message)]")
+                hasUnsavedFiles = true
+            }
         }
+        if unsent != nil { Terminal.error("note: the attachments were not sent, because there was no message") }
         guard unfinished == 0 else {
             throw CommandFailure(code: .failed, message: "\(unfinished) of the turns did not complete")
         }
+        guard !hasUnsavedFiles else { throw CommandFailure(code: .failed, message: "some files were not saved") }
     }
 
     private static func readMessage() -> String? {
@@ -44,8 +69,10 @@ struct ChatCommand: AsyncParsableCommand {
         return readLine()
     }
 
-    /// Returns whether the turn has completed.
-    private func printReply(of id: String, _ client: ClusterClient) async throws -> Bool {
+    /// Returns whether the turn has completed, and the values in which its files are.
+    private func printReply(
+        of id: String, _ client: ClusterClient
+    ) async throws -> (isCompleted: Bool, values: [JSONValue]) {
         var following = StreamFollowing(client: client, taskID: id, options: options)
         following.printing = options.output == .json ? .never : .live
         guard let end = try await following.run() else { throw ExitCode.success }
@@ -62,6 +89,7 @@ struct ChatCommand: AsyncParsableCommand {
             try await client.download("\(path)/data?consistency=strong") { bytes += $0 }
             Terminal.output(JSONValue.read(bytes)?.stringValue ?? Terminal.printable(json: bytes))
         }
-        return isCompleted
+        let data = try await client.resultData(of: task)
+        return (isCompleted, end.fileValues + data)
     }
 }

@@ -18,11 +18,13 @@ extension ConversationsCommand {
         @Option(help: "The size of one message (default: 16384).") var messageBytes: Int64?
         @Option(help: "Turns that are running or queued (default: 4).") var queuedTurns: Int64?
         @Option(help: "Open responses on each node (default: 8).") var connections: Int64?
+        @Option(help: "Files that it may upload, in sum (default: 0, no uploads).") var fileMegabytes: Int64?
 
         func run() async throws {
             let counts = [
                 "seconds": seconds, "messages": messages, "messages_per_minute": messagesPerMinute,
                 "message_bytes": messageBytes, "queued_turns": queuedTurns, "connections": connections,
+                "file_megabytes": fileMegabytes,
             ]
             var fields = name.fields
             for (field, count) in counts { fields[field] = count.map { .integer($0) } }
