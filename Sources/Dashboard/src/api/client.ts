@@ -22,19 +22,24 @@ function confirmPassword(): Promise<boolean> {
   );
 }
 
-async function authenticated<O extends Operation>(operation: O, options: Options<O>): Promise<Reply<O>> {
+/** Runs a request with the user's token, and once more if the token had to be renewed. */
+export async function withCredential<Result>(request: (token: string) => Promise<Result>): Promise<Result> {
   const used = credential.get();
   if (!used) throw new ApiError(401, "unauthenticated", "You are logged out");
   try {
-    return await send(operation, options, used.token);
+    return await request(used.token);
   } catch (error) {
     const { code } = asApiError(error);
     if (code === "unauthenticated") await refresh(used);
     else if (code !== "login_too_old" || !(await confirmPassword())) throw error;
     const renewed = credential.get();
     if (!renewed) throw error;
-    return send(operation, options, renewed.token);
+    return request(renewed.token);
   }
+}
+
+function authenticated<O extends Operation>(operation: O, options: Options<O>): Promise<Reply<O>> {
+  return withCredential((token) => send(operation, options, token));
 }
 
 /** Calls the API as the logged-in user. A write with an idempotency key is repeated if its outcome is unknown. */

@@ -1,3 +1,4 @@
+import { filesIn } from "../files";
 import { parseExact } from "../json";
 import type { Operations, Schemas } from "./schema";
 
@@ -31,6 +32,9 @@ const slowOperations: Partial<Record<Operation, number>> = {
   "GET /api/v1/tasks/{task_id}/data": 60,
   "GET /api/v1/tasks/{task_id}/stream": 10,
 };
+
+/** Seconds that a request with files adds, because the cluster may have to copy them. */
+const copySeconds = 60;
 
 /** Their responses hold users' JSON, which is shown with all its digits. */
 const exactOperations: Operation[] = [
@@ -73,13 +77,13 @@ export function newIdempotencyKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-function address(template: string, { path = {}, query = {} }: AnyOptions): string {
+export function address(template: string, { path = {}, query = {} }: AnyOptions): string {
   const filled = template.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(path[name] ?? ""));
   const items = Object.entries(query).filter(([, value]) => value !== undefined && value !== "");
   return items.length ? `${filled}?${new URLSearchParams(items.map(([name, value]) => [name, `${value}`]))}` : filled;
 }
 
-function problemError(status: number, text: string): ApiError {
+export function problemError(status: number, text: string): ApiError {
   try {
     const problem: Schemas["Problem"] = JSON.parse(text);
     return new ApiError(
@@ -94,7 +98,11 @@ function problemError(status: number, text: string): ApiError {
 }
 
 /** Not `fetch`, which reports no upload progress. A large file has no time limit. */
-function sendFile(url: string, headers: Record<string, string>, { file, onProgress }: AnyOptions): Promise<string> {
+export function sendFile(
+  url: string,
+  headers: Record<string, string>,
+  { file, onProgress }: AnyOptions,
+): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
     request.open("POST", url);
@@ -120,8 +128,14 @@ export async function send<O extends Operation>(operation: O, options: Options<O
   if (ifMatch) headers["If-Match"] = ifMatch;
   const url = address(template, options as AnyOptions);
   if (file) return JSON.parse(await sendFile(url, headers, options as AnyOptions));
-  const waitSeconds = slowOperations[operation] ?? 0;
-  if (waitSeconds) headers.Prefer = `wait=${waitSeconds}`;
+  let waitSeconds = slowOperations[operation] ?? 0;
+  if (waitSeconds) {
+    headers.Prefer = `wait=${waitSeconds}`;
+  } else if (filesIn(body).length > 0) {
+    // A longer wait would be one for the task's end.
+    headers.Prefer = "wait=0";
+    waitSeconds = copySeconds;
+  }
   const abort = new AbortController();
   const cancel = (): void => abort.abort();
   signal?.addEventListener("abort", cancel);

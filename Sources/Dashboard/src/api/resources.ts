@@ -67,3 +67,8 @@ export function failureText({ reason, message }: { reason?: string | null; messa
 export function outcomeText({ error_details: failure, summary }: Task): string {
   return failure ? failureText(failure) : (summary ?? "").replaceAll("`", "");
 }
+
+/** The files that a task was submitted with. A node of an earlier release reports none. */
+export function attachedFiles(task: Task): unknown[] {
+  return (task as { files?: unknown[] }).files ?? [];
+}

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "react";
+import { type FileReference, filesIn, isOnlyFiles } from "../files";
 import { exactText } from "../json";
 import { read } from "./client";
 import { type ApiError, asApiError } from "./http";
@@ -10,6 +11,8 @@ export interface Block {
   key: string;
   kind: "text" | "value" | "sent";
   text: string;
+  /** The value, if it names files. */
+  withFiles?: unknown;
   part?: number;
   step?: string;
 }
@@ -23,7 +26,7 @@ interface Transcript {
 export interface Stream extends Transcript {
   error?: ApiError;
   /** Shows a message, and returns a function that removes it again. */
-  addSent: (key: string, text: string) => () => void;
+  addSent: (key: string, text: string, files: FileReference[]) => () => void;
 }
 
 const mostBlocks = 500;
@@ -42,6 +45,11 @@ function bounded({ blocks, isCut }: Transcript): Transcript {
   return { blocks: kept, isCut: isCut || room < 0 || kept.length < blocks.length };
 }
 
+function valueBlock(value: unknown): Pick<Block, "kind" | "text" | "withFiles"> {
+  const withFiles = filesIn(value).length > 0 ? value : undefined;
+  return { kind: "value", text: isOnlyFiles(value) ? "" : exactText(value), withFiles };
+}
+
 function withPage(old: Transcript, { items, reset }: Schemas["StreamPage"]): Transcript {
   let blocks = reset ? [] : old.blocks.map((block) => ({ ...block }));
   for (const { offset, part, step, value, discard } of items) {
@@ -49,7 +57,7 @@ function withPage(old: Transcript, { items, reset }: Schemas["StreamPage"]): Tra
     const last = blocks.filter((block) => block.step === step || block.kind === "sent").at(-1);
     const place = { key: `${offset}`, part, step };
     if (discard) blocks = blocks.filter((block) => block.part !== part);
-    else if (typeof value !== "string") blocks.push({ ...place, kind: "value", text: exactText(value) });
+    else if (typeof value !== "string") blocks.push({ ...place, ...valueBlock(value) });
     else if (last?.kind === "text" && last.part === part) last.text += value;
     else blocks.push({ ...place, kind: "text", text: value });
   }
@@ -101,8 +109,9 @@ export function useStream(taskID: string, attempt: number | undefined): Stream {
     return () => abort.abort();
   }, [taskID, attempt]);
 
-  function addSent(key: string, text: string): () => void {
-    setTranscript((old) => ({ ...old, blocks: [...old.blocks, { key, kind: "sent", text }] }));
+  function addSent(key: string, text: string, files: FileReference[]): () => void {
+    const withFiles = files.length > 0 ? files : undefined;
+    setTranscript((old) => ({ ...old, blocks: [...old.blocks, { key, kind: "sent", text, withFiles }] }));
     return () => setTranscript((old) => ({ ...old, blocks: old.blocks.filter((block) => block.key !== key) }));
   }
 

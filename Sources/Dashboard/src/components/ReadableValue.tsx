@@ -1,5 +1,7 @@
 import type { ReactElement } from "react";
+import { isOnlyFiles } from "../files";
 import { exactText, revealed } from "../json";
+import { Files } from "./Files";
 import { CodeBlock } from "./Values";
 
 interface Leaf {
@@ -30,8 +32,34 @@ function textOf(value: unknown): string {
   return typeof value === "string" && value ? revealed(value) : exactText(value);
 }
 
+interface Props {
+  label: string;
+  value: unknown;
+}
+
+/** A value with the files that it names. */
+export function ReadableValue({ label, value }: Props): ReactElement {
+  if (isOnlyFiles(value)) {
+    return (
+      <div className="conversation">
+        <Files value={value} />
+        <details>
+          <summary className="small">As JSON</summary>
+          <CodeBlock label={label} text={exactText(value)} />
+        </details>
+      </div>
+    );
+  }
+  return (
+    <div>
+      <ValueText label={label} value={value} />
+      <Files value={value} />
+    </div>
+  );
+}
+
 /** JSON, unless the value has a text such as the draft of a letter. That is shown as its recipient would read it. */
-export function ReadableValue({ label, value }: { label: string; value: unknown }): ReactElement {
+function ValueText({ label, value }: Props): ReactElement {
   const json = <CodeBlock label={label} text={exactText(value)} />;
   const parts = leaves(value, "", 0);
   if (!hasEscapedText(value) || parts.length > mostLeaves) return json;

@@ -5,6 +5,7 @@ import { type Agent, useAgents } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
 import { useAction } from "../api/useAction";
+import { AttachButton, AttachmentList, useAttachments } from "../components/Attachments";
 import { Empty, ErrorNotice, fieldError, Loaded, Notice } from "../components/Feedback";
 import { FileDrop } from "../components/FileDrop";
 import { Field, onSubmit } from "../components/Form";
@@ -115,6 +116,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
   const { query } = useLocation();
   const [draft, setDraft] = useState<Draft>({ target: query.get("target") ?? "" });
   const action = useAction();
+  const attachments = useAttachments();
   const lastSent = useRef({ body: "", key: "" });
   const agent =
     agents.find((one) => one.agent_id === (query.get("agent") ?? "code_analysis")) ??
@@ -126,6 +128,9 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
       </Empty>
     );
   const task = request(agent, draft);
+  // Only the agents of workers read attached files.
+  const takesAttachments = !!agent.queue;
+  const attachedNames = takesAttachments ? attachments.list.map(({ file }) => file.name) : [];
   const hasValidJSON = freeParameters(agent, draft) !== undefined;
   const shown = task.parameters?.[secretParameter]
     ? { ...task, parameters: { ...task.parameters, [secretParameter]: "YOUR_SECRET" } }
@@ -134,10 +139,12 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
   async function submit(): Promise<void> {
     if (!hasValidJSON)
       throw new ApiError(400, "invalid", "", [{ field: "parameters", message: "must be a JSON object" }]);
+    const files = takesAttachments ? await attachments.upload() : [];
+    const complete = { ...task, files: files.length > 0 ? files : undefined };
     // Submitting the same form again after an error cannot create a second task.
-    const body = JSON.stringify(task);
+    const body = JSON.stringify(complete);
     if (lastSent.current.body !== body) lastSent.current = { body, key: newIdempotencyKey() };
-    const created = await api("POST /api/v1/tasks", { body: task, idempotencyKey: lastSent.current.key });
+    const created = await api("POST /api/v1/tasks", { body: complete, idempotencyKey: lastSent.current.key });
     navigate(taskPath(created.task_id));
   }
 
@@ -211,7 +218,11 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
   const optional = parameters.filter(({ name }) => !inputs.includes(name));
   return (
     <div className="columns wide-first">
-      <form className="card stack" onSubmit={onSubmit(() => action.run(submit))}>
+      <form
+        className={attachments.isOver ? "card stack takes-drop" : "card stack"}
+        {...(takesAttachments ? attachments.dropTarget : {})}
+        onSubmit={onSubmit(() => action.run(submit))}
+      >
         <Field label="Agent" hint={agent.description}>
           <select
             value={agent.agent_id}
@@ -264,6 +275,15 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
             <textarea {...bind("parameters")} className="mono" rows={5} spellCheck={false} />,
             hasValidJSON ? 'Optional. An object, such as {"order": 1042}.' : "This is not a JSON object yet.",
           )}
+        {takesAttachments && (
+          <>
+            <AttachmentList attachments={attachments} />
+            <div className="row">
+              <AttachButton attachments={attachments} />
+              <span className="muted small">Or drop them here. The agent finds them in ctx.files.</span>
+            </div>
+          </>
+        )}
         <details onInvalid={({ currentTarget }) => currentTarget.setAttribute("open", "")}>
           <summary>More options</summary>
           <div className="stack">
@@ -352,8 +372,17 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
       <div className="stack">
         <Estimate task={task} />
         <Card title="The same request from a terminal" note="Set AMAS_TOKEN to an API key first.">
-          <CodeBlock label="amas command" text={amasCommand(shown, location.origin, agent.takes_any_input)} />
+          <CodeBlock
+            label="amas command"
+            text={amasCommand(shown, location.origin, agent.takes_any_input, attachedNames)}
+          />
           <CodeBlock label="curl command" text={curlCommand(shown, location.origin)} />
+          {attachedNames.length > 0 && (
+            <p className="muted small">
+              With curl, first send each file to <code>POST /api/v1/files?name=</code>, and add the responses to the
+              task as <code>files</code>.
+            </p>
+          )}
         </Card>
       </div>
     </div>

@@ -20,9 +20,13 @@ export function curlCommand(task: NewTask, url: string): string {
   ]);
 }
 
-/** @param isUntyped whether the agent declares no types, by which `--parameter` could tell 7 from "7" */
-export function amasCommand(task: NewTask, url: string, isUntyped = false): string {
-  const start = `amas task submit --url ${quote(url)}`;
+/**
+ * @param isUntyped whether the agent declares no types, by which `--parameter` could tell 7 from "7"
+ * @param attached the names of the attached files
+ */
+export function amasCommand(task: NewTask, url: string, isUntyped = false, attached: string[] = []): string {
+  const attachments = attached.map((name) => ` --attach ${quote(`./${name}`)}`).join("");
+  const start = `amas task submit --url ${quote(url)}${attachments}`;
   // Plans have no options.
   if (task.plan) return `printf %s ${quote(JSON.stringify(task))} |\n  ${start} --file -`;
   const options: Array<[string, string | number | null | undefined]> = [

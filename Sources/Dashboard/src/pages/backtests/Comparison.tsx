@@ -2,6 +2,7 @@ import type { ReactElement } from "react";
 import { api } from "../../api/client";
 import { useResource } from "../../api/useResource";
 import { Empty, Loaded, Notice, toneOf } from "../../components/Feedback";
+import { Files } from "../../components/Files";
 import { Card } from "../../components/Layout";
 import { revealed } from "../../json";
 import { Link, taskPath } from "../../router";
@@ -31,6 +32,7 @@ export function Comparison({ backtestID, run }: { backtestID: string; run: Run }
           {(data) => (
             <>
               {data.subject && <blockquote>{revealed(data.subject)}</blockquote>}
+              <Files value={data.subject} />
               {data.first_difference && (
                 <Notice tone={toneOf(outcome)}>
                   <strong>{outcome === "hidden" ? "Reason:" : "First difference:"}</strong> {differenceText(data)}
@@ -93,6 +95,7 @@ function Side({ label, tone, text, other }: SideProps): ReactElement {
           {end}
         </pre>
       )}
+      <Files value={text} />
     </figure>
   );
 }

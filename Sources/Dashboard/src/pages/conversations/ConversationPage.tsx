@@ -4,13 +4,15 @@ import { useAccount } from "../../api/session";
 import { useResource } from "../../api/useResource";
 import { DialogButton } from "../../components/Dialog";
 import { Loaded } from "../../components/Feedback";
+import { Files } from "../../components/Files";
 import { Card, Page } from "../../components/Layout";
-import { MessageBox } from "../../components/MessageBox";
+import { type Message, MessageBox } from "../../components/MessageBox";
 import { Pager } from "../../components/Table";
 import { CodeBlock } from "../../components/Values";
 import { exactText, revealed } from "../../json";
 import { navigate, useLocation, withQuery } from "../../router";
 import { BrowserAccess } from "./BrowserAccess";
+import { HistoryCard } from "./HistoryCard";
 import { Turn } from "./Turn";
 
 const turnsPerPage = 20;
@@ -37,11 +39,12 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
     { pollSeconds: 2 },
   );
 
-  async function send(value: unknown, idempotencyKey: string): Promise<void> {
+  async function send({ value, files }: Message, idempotencyKey: string): Promise<void> {
+    const body = { value, files: files.length > 0 ? files : undefined };
     await api("POST /api/v1/agents/{agent_id}/conversations/{key}/messages", {
       path,
       query: owner,
-      body: { value },
+      body,
       idempotencyKey,
     });
     if (before) navigate(withQuery({ before: "" }));
@@ -99,12 +102,14 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
                 {turns.map((turn) => (
                   <Turn key={turn.task_id} turn={turn} />
                 ))}
-                {account.may("task:create") && <MessageBox onSend={({ value }, key) => send(value, key)} />}
+                {account.may("task:create") && <MessageBox conversation={{ path, owner }} onSend={send} />}
               </div>
             </Card>
             <Card title="State">
               <CodeBlock label="state" text={exactText(state ?? {})} />
+              <Files value={state} />
             </Card>
+            <HistoryCard name={{ path, owner }} />
             {account.may("task:create") && <BrowserAccess name={{ agent, key: path.key, ...owner }} />}
           </>
         )}

@@ -4,16 +4,19 @@ import { costWithChildren, isFinished, outcomeText, type Task } from "../../api/
 import { useStream } from "../../api/stream";
 import { useResource } from "../../api/useResource";
 import { ErrorNotice } from "../../components/Feedback";
+import { Files } from "../../components/Files";
 import { Badge, Time } from "../../components/Values";
+import { isOnlyFiles } from "../../files";
 import { dollars } from "../../format";
 import { exactText } from "../../json";
 import { Link, taskPath } from "../../router";
 
 interface Props {
-  turn: { number: number; task_id: string; sender: string; message: unknown; created_at: string };
+  turn: { number: number; task_id: string; sender: string; message: unknown; files?: unknown; created_at: string };
 }
 
 function textOf(value: unknown): string {
+  if (isOnlyFiles(value)) return "";
   return typeof value === "string" ? value : exactText(value);
 }
 
@@ -23,26 +26,32 @@ function resultOf(task: Task | undefined): unknown {
 }
 
 /** A message and its reply: the turn's result, or else what it has emitted. */
-export function Turn({ turn: { number, task_id, sender, message, created_at } }: Props): ReactElement {
+export function Turn({ turn: { number, task_id, sender, message, files, created_at } }: Props): ReactElement {
   const [isRunning, setRunning] = useState(false);
   const { data: task, error } = useResource(task_id, () => read("GET /api/v1/tasks/{task_id}", { path: { task_id } }), {
     pollSeconds: isRunning ? 1 : undefined,
   });
   useEffect(() => setRunning(task !== undefined && !isFinished(task.status)), [task]);
   const result = resultOf(task) ?? undefined;
-  // A browser has few connections, so queued turns take none.
+  // A browser has few connections, so queued turns take none. A turn with a result may also have emitted files.
+  const { blocks } = useStream(task_id, task?.status === "pending" ? undefined : task?.execution_metadata.attempt);
   const showsStream = result === undefined && task?.status !== "pending";
-  const { blocks } = useStream(task_id, showsStream ? task?.execution_metadata.attempt : undefined);
+  const sent = textOf(message);
+  const reply = result === undefined ? "" : textOf(result);
   return (
     <article className="turn" aria-label={`Turn ${number}`}>
-      <p className="emitted-sent">{textOf(message)}</p>
-      {result !== undefined && <p>{textOf(result)}</p>}
+      {sent && <p className="emitted-sent">{sent}</p>}
+      <Files value={[files, message]} className="sent" />
+      {reply && <p>{reply}</p>}
       {showsStream &&
-        blocks.map(({ key, kind, text }) => (
-          <p key={key} className={`emitted-${kind}`}>
-            {text}
-          </p>
-        ))}
+        blocks
+          .filter(({ text }) => text)
+          .map(({ key, kind, text }) => (
+            <p key={key} className={`emitted-${kind}`}>
+              {text}
+            </p>
+          ))}
+      <Files value={[blocks.map(({ withFiles }) => withFiles), result]} />
       {task?.status === "failed" && <p className="error">{outcomeText(task)}</p>}
       <ErrorNotice error={error} />
       <p className="row muted small">

@@ -1,8 +1,9 @@
 import { type ReactElement, useState } from "react";
 import { api } from "../../api/client";
-import { type Progress, type Task, useAgents, useTaskPermission } from "../../api/resources";
+import { attachedFiles, type Progress, type Task, useAgents, useTaskPermission } from "../../api/resources";
 import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Diff } from "../../components/Diff";
+import { Files } from "../../components/Files";
 import { Field } from "../../components/Form";
 import { Facts } from "../../components/Layout";
 import { ReadableValue } from "../../components/ReadableValue";
@@ -89,6 +90,7 @@ function Approval({ task, step, approval, showsTask }: Props): ReactElement {
             ) : (
               !budget && absence
             ),
+          Files: !request && attachedFiles(task).length > 0 && <Files value={attachedFiles(task)} />,
           Description: task.description && <span className="lines">{task.description}</span>,
           Requested: (
             <>

@@ -3,6 +3,7 @@ import { api } from "../../api/client";
 import { isFinished, type Progress, type Task, useTaskPermission } from "../../api/resources";
 import { type Block, useStream } from "../../api/stream";
 import { ErrorNotice } from "../../components/Feedback";
+import { Files } from "../../components/Files";
 import { Card } from "../../components/Layout";
 import { type Message, MessageBox } from "../../components/MessageBox";
 
@@ -31,9 +32,10 @@ export function StreamCard({ task, progress, onChange }: Props): ReactElement | 
     if (blocks.length > 0) notify.current();
   }, [blocks]);
 
-  async function send({ text, ...body }: Message, idempotencyKey: string): Promise<void> {
+  async function send({ text, topic, value, files }: Message, idempotencyKey: string): Promise<void> {
     // The agent's reply can arrive before the response.
-    const withdraw = addSent(idempotencyKey, text);
+    const withdraw = addSent(idempotencyKey, text, files);
+    const body = { topic, value: files.length > 0 ? { value, files } : value };
     try {
       await api("POST /api/v1/tasks/{task_id}/messages", { path: { task_id: task.task_id }, body, idempotencyKey });
     } catch (cause) {
@@ -44,7 +46,9 @@ export function StreamCard({ task, progress, onChange }: Props): ReactElement | 
 
   const hasBox = maySend && topics.length > 0 && !isFinished(task.status);
   // The report has the final text of the agents that nodes run.
-  const isInReport = task.status === "completed" && blocks.every(({ text }) => task.output?.includes(text.trim()));
+  const isInReport =
+    task.status === "completed" &&
+    blocks.every(({ text, withFiles }) => !withFiles && task.output?.includes(text.trim()));
   if (!hasBox && (blocks.length === 0 || isInReport)) return null;
   return (
     <Card title="Stream" note={isCut && "Earlier items are not shown."}>
@@ -82,10 +86,11 @@ function Blocks({ blocks, namesSteps }: { blocks: Block[]; namesSteps: boolean }
         isAtEnd.current = scrollHeight - scrollTop - clientHeight < followPixels;
       }}
     >
-      {blocks.map(({ key, kind, text, step }, index) => (
+      {blocks.map(({ key, kind, text, withFiles, step }, index) => (
         <Fragment key={key}>
           {namesSteps && step && step !== blocks[index - 1]?.step && <p className="muted small">{step}</p>}
-          <p className={`emitted-${kind}`}>{text}</p>
+          {text && <p className={`emitted-${kind}`}>{text}</p>}
+          <Files value={withFiles} className={kind === "sent" ? "sent" : ""} />
         </Fragment>
       ))}
     </div>

@@ -1,6 +1,7 @@
 import type { ReactElement } from "react";
 import { allPages, api, read } from "../../api/client";
 import {
+  attachedFiles,
   costWithChildren,
   type Execution,
   failureText,
@@ -14,6 +15,7 @@ import { useAccount } from "../../api/session";
 import { useResource } from "../../api/useResource";
 import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Empty, ErrorBoundary, Loaded, Notice, toneOf } from "../../components/Feedback";
+import { Files } from "../../components/Files";
 import { Field } from "../../components/Form";
 import { Graph } from "../../components/Graph";
 import { Card, Facts, Page, Stat, Stats, type Tab, Tabs } from "../../components/Layout";
@@ -386,8 +388,12 @@ function Input({ task, progress }: { task: Task; progress?: Progress }): ReactEl
           Description: task.description && <span className="lines">{task.description}</span>,
           Target: task.target && <code>{task.target}</code>,
           Parameters: Object.keys(task.parameters).length > 0 && (
-            <CodeBlock label="parameters" text={exactText(task.parameters)} />
+            <>
+              <CodeBlock label="parameters" text={exactText(task.parameters)} />
+              <Files value={task.parameters} />
+            </>
           ),
+          Files: attachedFiles(task).length > 0 && <Files value={attachedFiles(task)} />,
           Agents: task.assigned_agents.join(", "),
           "Depends on": links.length > 0 && links,
           Priority: task.priority,

@@ -1,5 +1,6 @@
 import type { ReactElement } from "react";
 import type { Message } from "../../../api/journal";
+import { Files } from "../../../components/Files";
 import { plural } from "../../../format";
 
 /** A conversation repeats its start in every call, so only its last messages are open. */
@@ -21,6 +22,7 @@ export function MessageText({ message }: { message: Message | undefined }): Reac
         </details>
       )}
       <pre>{[message.text, ...calls].filter(Boolean).join("\n")}</pre>
+      <Files value={message} />
     </div>
   );
 }

@@ -1,6 +1,7 @@
 import type { ReactElement, ReactNode } from "react";
 import type { Entry, Journal } from "../../../api/journal";
 import type { Execution } from "../../../api/resources";
+import { Files } from "../../../components/Files";
 import { Facts } from "../../../components/Layout";
 import { ReadableValue } from "../../../components/ReadableValue";
 import { CodeBlock } from "../../../components/Values";
@@ -19,7 +20,14 @@ interface Props {
 }
 
 function text(label: string, content: string | null | undefined): ReactNode {
-  return content && <CodeBlock label={label} text={revealed(content)} />;
+  return (
+    content && (
+      <>
+        <CodeBlock label={label} text={revealed(content)} />
+        <Files value={content} />
+      </>
+    )
+  );
 }
 
 function value(label: string, content: unknown): ReactNode {
