@@ -16,7 +16,7 @@ from .waiting import eventually
 
 PROJECT: Path = Path(__file__).resolve().parents[3]
 NODES: tuple[str, ...] = ("node1", "node2", "node3")
-MACHINE_VERSION: int = 13
+MACHINE_VERSION: int = 14
 
 
 class Cluster(Endpoint):

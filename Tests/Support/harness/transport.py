@@ -46,3 +46,12 @@ def send(
 def request(method: str, url: str, body: object = None, headers: dict[str, str] | None = None) -> Any:
     """Returns the JSON of a successful response."""
     return send(method, url, body, headers).require_success(f"{method} {url}").json
+
+
+def fetch(url: str, headers: dict[str, str] | None = None) -> tuple[int, bytes]:
+    """Returns the status and the body of a GET whose response need not be text."""
+    try:
+        with _OPENER.open(urllib.request.Request(url, headers=headers or {}), timeout=60) as response:
+            return response.status, response.read()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read()
