@@ -116,9 +116,8 @@ def check(page, name, with_axe=True):
             problems.append(f"{name}, {theme}: {violation['id']} at {violation['nodes'][0]['html'][:200]}")
         if page.evaluate("document.documentElement.scrollWidth > innerWidth"):
             problems.append(f"{name}, {theme}: scrolls sideways")
-    if page.locator(
-        "#root :is(img, script, iframe, b, [onerror], a:not([href^='/'], [href^='http'], [href='#main']))"
-    ).count():
+    links = "a:not([href^='/'], [href^='http'], [href='#main'])"
+    if page.locator(f"#root :is(img:not([src^='blob:']), script, iframe, b, [onerror], {links})").count():
         problems.append(f"{name}: text became markup")
     return problems
 

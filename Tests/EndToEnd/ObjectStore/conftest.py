@@ -51,11 +51,11 @@ def serve(cluster):
     """Runs a function as a new agent in a worker of this process, and returns the agent's ID."""
     with contextlib.ExitStack() as stack:
 
-        def start(function):
+        def start(function, **options):
             name = unique("agent_")
-            cluster.api("POST", "/agents", {"agent_id": name, "name": name, "queue": name})
+            cluster.api("POST", "/agents", {"agent_id": name, "name": name, "queue": name, **options})
             worker = amas.Worker(name, url=cluster.url, token=cluster.key, grace_seconds=0)
-            worker.agent(name)(function)
+            worker.agent(name, **options)(function)
             threading.Thread(target=worker.run, daemon=True).start()
             stack.callback(worker.stop)
             return name

@@ -6,6 +6,7 @@ import signal
 import subprocess
 
 from harness import eventually, free_port_range, is_listening, request, send
+from harness.transport import fetch
 
 BUCKET = "amas-files"
 SECRET = "made-up/secret+key"
@@ -76,6 +77,9 @@ class Seaweed:
         listing = request("GET", f"{self.bucket_url}/{PREFIX}/?limit=10000", headers={"Accept": "application/json"})
         sizes = {entry["FullPath"].rpartition("/")[2]: entry["FileSize"] for entry in listing["Entries"]}
         return {name: size for name, size in sizes.items() if name.startswith(start.removeprefix("upload:"))}
+
+    def read(self, name):
+        return fetch(f"{self.bucket_url}/{PREFIX}/{name}")[1]
 
     def write(self, name, content):
         return send("PUT", f"{self.bucket_url}/{PREFIX}/{name}", content, {"Content-Type": "application/octet-stream"})

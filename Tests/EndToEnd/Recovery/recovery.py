@@ -4,6 +4,7 @@ import os
 import re
 
 from harness import NODES, eventually, unique
+from harness.files import create_file, read_file, store_file
 
 REWRITE_MEGABYTES = 8
 
@@ -74,6 +75,21 @@ class Agent:
     def upload(self, content):
         headers = {"Content-Type": "application/octet-stream"}
         return self.send("POST", "/uploads?name=a.txt", content, headers).require_success("upload").json["upload_id"]
+
+    def store_file(self, content, route="/files"):
+        return store_file(self.cluster, route, "a.bin", content, url=self.cluster.node_url(self.node))
+
+    def create_file(self, job, content):
+        return create_file(self.cluster, job["lease"], "a.bin", content, url=self.cluster.node_url(self.node))
+
+    def read_file(self, file):
+        """Returns the bytes, or the first status that does not tell the client to try again."""
+
+        def read():
+            content = read_file(self.cluster, file["id"], url=self.cluster.node_url(self.node))
+            return content != 503 and content
+
+        return eventually(read, f"a response for {file['id']}")
 
     def when_available(self, method, path, body=None):
         """Returns the first response that does not tell the client to try again."""

@@ -1,5 +1,6 @@
 """PostgreSQL fails over to a streaming replica that lags."""
 
+import os
 import subprocess
 
 import pytest
@@ -35,9 +36,16 @@ def test_everything_is_written_again_exactly_once(cluster):
     running = first.start()
     first.log_and_call_model(running)
     deleted_uploads = [first.upload(b"the replica has this")]
+    contents = [os.urandom(1_100_000), b"attached", b"staged"]
+    erased = first.start(files=[first.store_file(b"the replica has this file and its key")])
+    first.work("complete", erased, result=1)
+    await_stored(cluster, erased["task_id"])
 
     with lost_in_failover(cluster):
         first.work("checkpoint", running, name="large", value=value)
+        files = [first.create_file(running, contents[0]), second.store_file(contents[1]), third.store_file(contents[2])]
+        third.work("complete", third.start(files=[files[1]]), result=1)
+        second.api("DELETE", f"/tasks/{erased['task_id']}")
         built_in = cluster.submit("it has checkpoints only while it runs", parameters={"code": "eval(input())\n"})
         cluster.wait_for(built_in)
         await_row(cluster, f"usage_calls WHERE task_id = '{built_in}'")
@@ -66,6 +74,9 @@ def test_everything_is_written_again_exactly_once(cluster):
     assert first.when_available("POST", "/work/value", {"lease": running["lease"], "name": "large"}).json == value
     for query, rows in before.items():
         eventually(lambda query=query, rows=rows: cluster.psql("-c", query) == rows, query)
+    for file, content in zip(files, contents, strict=True):
+        eventually(lambda file=file, content=content: second.read_file(file) == content, "the file")
+    assert third.read_file(erased["files"][0]) == 404
     for job in jobs:
         assert second.when_available("GET", f"/tasks/{job['task_id']}/data").json == value
         journal = second.api("GET", f"/tasks/{job['task_id']}/journal")
@@ -86,6 +97,7 @@ def test_what_no_node_still_has_is_marked_and_counted(cluster, agent):
         restarted.work("complete", job, result=1)
         agent.log_and_call_model(agent.start())
         too_large = agent.run(large_value(REWRITE_MEGABYTES))
+        lost_file = restarted.create_file(restarted.start(), b"only the restarted node has had this")
         run_again = agent.run(1)
         await_stored(cluster, run_again)
         cluster.script("kill", "node3", "TERM")
@@ -93,6 +105,7 @@ def test_what_no_node_still_has_is_marked_and_counted(cluster, agent):
         agent.api("POST", f"/tasks/{run_again}/execute")
 
     assert agent.when_available("GET", f"/tasks/{too_large}/data").status == 410
+    assert agent.read_file(lost_file) in (404, 410)
     for kind in "value_parts", "journal_entries", "model_calls":
         eventually(lambda kind=kind: metric(cluster, "postgres_lost_total", kind), f"the lost {kind}")
     # The large value has not displaced the other node's ledger row.

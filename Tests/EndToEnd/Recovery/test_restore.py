@@ -57,6 +57,7 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
     cancelled, failed, waiting = (agent.start(callback_url=receiver.url) for _ in range(3))
     for job in completed, cancelled, failed, waiting:
         agent.work("checkpoint", job, name="large", value=value)
+    files = {b"before the backup": agent.create_file(waiting, b"before the backup")}
     agent.suspend(waiting)
     dependent = successors.submit(depends_on=[completed["task_id"]])
     next_with_key = successors.submit(concurrency_key="order")
@@ -71,6 +72,8 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
     chats = same, changed, erased, created = [Chat(cluster) for _ in range(4)]
     for chat in same, changed, erased:
         chat.turn("old")
+    files[b"in a conversation"] = same.store_file(b"in a conversation", f"{same.path}/files")
+    erased_files = [erased.store_file(b"erased", f"{erased.path}/files"), agent.create_file(deleted, b"deleted")]
     open_turn = changed.begin("new")
     backup = tmp_path / "backup" if source == "backup" else None
     if backup:
@@ -95,6 +98,7 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
         later.work("complete", descendant, result=1)
     for job in completed, child, deleted:
         later.work("complete", job, result="shipped")
+    files[b"after the backup"] = later.create_file(failed, b"after the backup")
     later.fail(failed)
     later.api("POST", f"/tasks/{cancelled['task_id']}/cancel")
     for job in completed, cancelled, failed, child:
@@ -136,6 +140,8 @@ def test_later_outcomes_callbacks_deletions_and_costs_are_kept(own_cluster, rece
     statuses = [agent.api("GET", f"/tasks/{job['task_id']}")["status"] for job in (completed, cancelled, failed)]
     assert statuses == ["completed", "cancelled", "failed"]
     assert agent.send("GET", f"/tasks/{deleted['task_id']}").status == 404
+    assert [agent.read_file(file) for file in files.values()] == list(files)
+    assert [agent.read_file(file) for file in erased_files] == [404, 404]
     assert [costs(agent, job) for job in (parent, child, running)] == spent
     jobs = {job["task_id"]: job for job in (eventually(successors.claim, "a successor") for _ in range(2))}
     assert jobs.keys() == {dependent, next_with_key}

@@ -8,6 +8,7 @@ from urllib.parse import urlencode
 
 import pytest
 from harness import eventually, unique
+from harness.files import create_file, read_file, send_file, store_file
 from members import CODE, Member, catch_up, settings
 from websockets.sync.client import connect
 
@@ -26,6 +27,7 @@ TASK_PARAMETERS = {
     "name",
     "notification_id",
     "backtest_id",
+    "file_id",
 }
 TEAM_PARAMETERS = TASK_PARAMETERS | {"agent_id", "queue", "integration_id", "server_name", "team"}
 BODIES = {
@@ -52,6 +54,7 @@ class World:
         owner.api("POST", "/secrets", {"name": MARKER, "value": "made-up", "host": "example.org"})
         owner.api("POST", "/schedules", {"name": MARKER, "cron": "@yearly", "task": {"title": MARKER, **CODE}})
         self.add_rule(owner, name, outside, dedupe_key=MARKER + "{{task.id}}")
+        self.files = [self.store_file("staged")]
         self.tasks = self.add_tasks(outside)
         eventually(lambda: owner.api("GET", "/deliveries?status=delivered")["total"] == 3, "the deliveries")
         eventually(lambda: owner.api("GET", "/notifications")["total"] == 4, "PostgreSQL")
@@ -70,6 +73,7 @@ class World:
             "notification_id": [owner.api("GET", "/notifications")["notifications"][0]["notification_id"]],
             "query": [query["name"] for query in owner.api("GET", "/analytics/graph")["queries"]],
             "backtest_id": [self.add_backtest()],
+            "file_id": [file["id"] for file in self.files],
             "number": ["0"],
             "tool_name": ["lookup"],
             "chat_id": [MARKER],
@@ -95,11 +99,15 @@ class World:
         )
         return action
 
+    def store_file(self, purpose):
+        return store_file(self.cluster, "/files", f"{MARKER}-{purpose}.txt", MARKER.encode(), self.owner.token)
+
     def add_tasks(self, outside):
         """An archived task, a completed one, a dead letter, one that awaits approval, a running one and its child."""
         cluster, owner = self.cluster, self.owner
         with settings(cluster, retained_limit_bytes=1):
-            archived = owner.submit(title=MARKER, callback_url=outside.url, **CODE)
+            self.files.append(self.store_file("archived"))
+            archived = owner.submit(title=MARKER, callback_url=outside.url, files=self.files[-1:], **CODE)
             cluster.wait_for(archived)
             eventually(lambda: owner.api("GET", "/notifications")["total"], "PostgreSQL")
             eventually(lambda: cluster.api("GET", "/cluster")["tasks"]["completed"] == 0, "the eviction")
@@ -116,6 +124,7 @@ class World:
             owner.submit(self.name, title=MARKER),
         ]
         (job,) = owner.claim(self.name, 30, worker=self.name, version=self.name, protocol=2)
+        self.files.append(create_file(cluster, job["lease"], f"{MARKER}.txt", MARKER.encode(), owner.token))
         spawn = {"lease": job["lease"], "name": MARKER, "task": {"title": MARKER, "task_type": self.name}}
         return [*tasks, owner.api("POST", "/work/spawn", spawn)["value"]["task_id"]]
 
@@ -197,6 +206,7 @@ def test_no_route_shows_or_changes_the_objects_of_another_user(world):
         "integration_events",
     }
     assert {f"list_{name}" for name in lists} | {"read_graph", "read_task", "export_task", "read_backtest"} <= showing
+    assert {read_file(world.cluster, file["id"], world.owner.token) for file in world.files} == {MARKER.encode()}
 
 
 def test_counts_leave_out_hidden_tasks(world):
@@ -236,6 +246,92 @@ def test_a_worker_neither_starts_nor_reads_the_children_of_another_user(world):
     if world.has_teams:
         spawn = {"lease": lease, "name": "child", "task": {"title": "t", "task_type": world.name}}
         assert other.send("POST", "/work/spawn", spawn).status == 422
+
+
+def test_naming_a_file_of_another_user_grants_nothing(world):
+    cluster, other = world.cluster, Member(world.cluster, world.other.team + "-3")
+    agent = other.agent()
+    chat = f"/agents/{other.agent(conversation=True)}/conversations/key"
+    for file in world.files:
+        for files in [file], [file["id"]]:
+            assert other.send("POST", "/tasks", {"title": "t", "task_type": agent, "files": files}).status == 422
+            assert other.send("POST", f"{chat}/messages", {"value": "", "files": files}).status == 422
+    other.api("POST", f"{chat}/messages", {"value": world.files})
+    task = other.submit(agent, parameters={"files": world.files})
+    other.api("POST", f"/tasks/{task}/messages", {"topic": "files", "value": world.files})
+    lease = other.claim(agent, 30, protocol=2)[0]["lease"]
+    for file in world.files:
+        assert other.send("POST", "/work/file", {"lease": lease, "file_id": file["id"]}).status == 404
+        spawn = {"lease": lease, "name": "child", "task": {"title": "t", "task_type": agent, "files": [file]}}
+        assert other.send("POST", "/work/spawn", spawn).status == 422
+    other.send("POST", "/work/complete", {"lease": lease, "result": world.files}).require_success("complete")
+    for file, task_id in itertools.product(world.files, [None, task]):
+        assert read_file(cluster, file["id"], other.token, task_id=task_id) == 404
+
+
+class Visitor:
+    """A token of a team's conversation, with a public turn that has an attachment and a file in its result."""
+
+    def __init__(self, member, agent, key):
+        cluster = member.cluster
+        self.path = f"/agents/{agent}/conversations/{key}"
+        name = {"agent": agent, "key": key, "team": member.team}
+        self.token = member.api("POST", "/auth/conversation-tokens", name | {"file_megabytes": 1})["token"]
+        catch_up(cluster)
+        self.sent = store_file(cluster, f"{self.path}/files", f"{MARKER}.txt", MARKER.encode(), self.token)
+        self.turn = cluster.api("POST", f"{self.path}/messages", {"value": "", "files": [self.sent]}, self.token)[
+            "task_id"
+        ]
+        (job,) = member.claim(agent, 30, protocol=2, conversations=True)
+        self.returned, self.internal = (
+            create_file(cluster, job["lease"], f"{MARKER}-{name}.txt", MARKER.encode(), member.token)
+            for name in ("returned", "internal")
+        )
+        member.api("POST", "/work/complete", {"lease": job["lease"], "result": {"file": self.returned}})
+        self.files = [self.sent, self.returned, self.internal]
+        catch_up(cluster)
+
+
+def test_no_route_shows_a_conversation_s_files_to_another_token_or_team(cluster, alice, colleague, outsider):
+    agent = alice.agent(conversation=True)
+    visitor, neighbour = Visitor(alice, agent, "first"), Visitor(alice, agent, "second")
+    foreign = Visitor(outsider, outsider.agent(conversation=True), "first")
+    # A file keeps its ID when it is copied, so equal content must not give equal IDs.
+    assert len({file["id"] for one in (visitor, neighbour, foreign) for file in one.files}) == 9
+
+    def reads(token, task_id=None):
+        return [read_file(cluster, file["id"], token, task_id=task_id) for file in visitor.files]
+
+    content = MARKER.encode()
+    assert reads(colleague.token) == [content] * 3
+    assert reads(visitor.token) == [content, 404, 404]
+    assert reads(visitor.token, visitor.turn) == [content, content, 404]
+
+    values = {"file_id": [file["id"] for file in visitor.files], "agent_id": [agent], "key": ["first"]}
+    values["task_id"] = [visitor.turn]
+    queries = ["", f"?team={alice.team}", f"?task_id={visitor.turn}", f"?task_id={neighbour.turn}"]
+    faults = []
+    for template, methods in cluster.send("GET", "/openapi.json").json["paths"].items():
+        names = re.findall(r"{(\w+)\*?}", template)
+        if "get" not in methods or not names or not set(names) <= set(values):
+            continue
+        for chosen in itertools.product(*map(values.get, names)):
+            path = template.format(**dict(zip(names, chosen, strict=True)))
+            for query, token in itertools.product(queries, [neighbour.token, foreign.token, outsider.token]):
+                reply = cluster.send("GET", path + query, token=token)
+                if MARKER in reply.text or ("file_id" in names and reply.status < 400):
+                    faults.append(f"{path}{query}: {reply.status} {reply.text[:200]}")
+    assert not faults, "\n".join(faults)
+
+    upload = f"{visitor.path}/files?team={alice.team}"
+    for token in neighbour.token, foreign.token, outsider.token:
+        assert send_file(cluster, upload, "a.txt", b"text", token).status in (403, 404)
+    for one, file in [(neighbour, visitor.sent), (foreign, visitor.sent), (visitor, visitor.internal)]:
+        message = f"/api/v1{one.path}/messages"
+        assert cluster.send("POST", message, {"value": "", "files": [file]}, one.token).status == 422
+        # A reference in the text of a public turn does not make the file public.
+        turn = cluster.send("POST", message, {"value": file}, one.token).json.get("task_id", one.turn)
+        assert read_file(cluster, file["id"], one.token, task_id=turn) == 404
 
 
 def test_mcp_tools(world):

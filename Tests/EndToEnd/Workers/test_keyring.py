@@ -13,12 +13,14 @@ from pathlib import Path
 import amas
 import pytest
 from harness import NODES, PROJECT, Cluster, eventually, execute, free_port_range, running_cluster
+from harness.files import read_file
 from support import TIMEOUT, await_agent, awaited_approval, node_fault
 
 TOKEN = "made-up-token"
 LARGE_BYTES = 1_200_000
-NOTHING = {"secrets": 0, "integrations": 0, "mcp_servers": 0, "checkpoints": 0, "resume_data": 0, "conversations": 0}
-EVERYTHING = NOTHING | {"secrets": 1, "checkpoints": 2, "resume_data": 1}
+KINDS = "secrets", "integrations", "mcp_servers", "checkpoints", "resume_data", "conversations", "files"
+NOTHING = dict.fromkeys(KINDS, 0)
+EVERYTHING = NOTHING | {"secrets": 1, "checkpoints": 2, "resume_data": 1, "files": 2}
 
 
 @pytest.fixture(scope="module")
@@ -126,6 +128,7 @@ def test_everything_is_readable_after_a_reseal_and_the_removal_of_the_old_key(
 ):
     old, new = (cluster.data / "keyring").read_text().strip(), secrets.token_hex(32)
     computed, broken = [], {"b"}
+    files = {}
 
     def page(letter):
         computed.append(letter)
@@ -134,11 +137,13 @@ def test_everything_is_readable_after_a_reseal_and_the_removal_of_the_old_key(
     def agent(ctx):
         letter = ctx.parameters["letter"]
         text = ctx.step("page", page, letter)
+        file = ctx.step("file", lambda: ctx.create_file(text.encode(), name="page.txt"))
+        files[letter] = file.id
         if letter in broken:
             raise amas.NonRetryableError("broken")
         if letter == "a":
             ctx.request_approval("ship")
-        return text == letter * LARGE_BYTES
+        return text == file.read().decode() == letter * LARGE_BYTES
 
     def assert_incomplete(reason):
         listing = json.loads(keyring_command(cluster, "list", "-o", "json", exit_code=1))
@@ -184,6 +189,7 @@ def test_everything_is_readable_after_a_reseal_and_the_removal_of_the_old_key(
     client.resume(failed.id)
     assert [client.wait(task.id, timeout=TIMEOUT).data for task in (waiting, failed)] == [True, True]
     assert computed == ["a", "b"]
+    assert all(read_file(cluster, files[letter]) == letter.encode() * LARGE_BYTES for letter in "ab")
     fetching = cluster.submit("Private file", target=f"{private_site}/answer.py", secret="site")
     assert cluster.wait_for(fetching)["status"] == "completed"
     resealed = cluster.api("GET", "/secrets/site")
