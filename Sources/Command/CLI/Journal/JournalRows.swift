@@ -160,6 +160,9 @@ struct JournalRows {
         if showsAll, let reasoning = message["reasoning"]?.stringValue { lines.append("\(role) reasons: \(reasoning)") }
         if !text.isEmpty { lines.append("\(role): \(shortened(text))") }
         if let types = message["attachments"] { lines.append("\(role) attaches: \(TaskPrinting.plain(types))") }
+        for file in FileReference.all(in: message["files"]?.arrayValue ?? []) {
+            lines.append("\(role) file: \(file.summary); \(file.downloadCommand) saves it")
+        }
         return lines + calls
     }
 
