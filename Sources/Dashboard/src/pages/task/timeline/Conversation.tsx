@@ -1,6 +1,7 @@
 import type { ReactElement } from "react";
 import type { Message } from "../../../api/journal";
 import { Files } from "../../../components/Files";
+import { filesIn } from "../../../files";
 import { plural } from "../../../format";
 
 /** A conversation repeats its start in every call, so only its last messages are open. */
@@ -9,11 +10,12 @@ const openMessages = 3;
 export function MessageText({ message }: { message: Message | undefined }): ReactElement {
   if (!message) return <p className="muted small">This message is not stored.</p>;
   const calls = (message.tool_calls ?? []).map((call) => `${call.name}(${call.arguments})`);
+  const lacksFiles = (message.attachments?.length ?? 0) > filesIn(message).length;
   return (
     <div>
       <span className="muted small">
         {message.role}
-        {message.attachments && ` · with ${message.attachments.join(", ")} (not stored)`}
+        {message.attachments && ` · with ${message.attachments.join(", ")}${lacksFiles ? " (not stored)" : ""}`}
       </span>
       {message.reasoning && (
         <details>
