@@ -5,7 +5,7 @@ import tempfile
 from pathlib import Path
 
 import amas
-from harness import NODES, Cluster, Failure, execute, log, print_figure, running_cluster
+from harness import Cluster, Failure, execute, log, print_figure, running_cluster
 from harness.files import photo
 from options import arguments
 from support_chat import TURN_TIMEOUT_SECONDS, new_worker, time_turn
@@ -24,19 +24,12 @@ def state_bytes(cluster: Cluster, directory: Path) -> int:
     return size
 
 
-def disk_bytes(cluster: Cluster) -> float:
-    """The mean size of a node's data directory, which also has its write-ahead log."""
-    sizes = [execute("du", "--summarize", "--block-size=1", cluster.data / "nodes" / node / "data") for node in NODES]
-    return statistics.mean(int(size.split()[0]) for size in sizes)
-
-
 def measure_growth(cluster: Cluster, client: amas.Client, key: str, turns: int, has_photos: bool) -> None:
     log(f"▸ {turns} turns {'with a photo each' if has_photos else 'without photos'}")
     chat = client.conversation("support", key)
     with tempfile.TemporaryDirectory() as name:
         directory = Path(name)
         state = state_bytes(cluster, directory)
-        disk = disk_bytes(cluster)
         for number in range(1, turns + 1):
             path = directory / "bag.png"
             if has_photos:
@@ -44,7 +37,6 @@ def measure_growth(cluster: Cluster, client: amas.Client, key: str, turns: int, 
             counted = chat.ask("My bag is damaged", files=[path] if has_photos else [], timeout=TURN_TIMEOUT_SECONDS)
             if counted != number:
                 raise Failure(f"the state of {key} has {counted} turns instead of {number}")
-        print_figure(f"conversations_disk_growth_{turns}_turns_{key}", (disk_bytes(cluster) - disk) / 1e6, "MB")
         growth = state_bytes(cluster, directory) - state
         print_figure(f"conversations_state_growth_{turns}_turns_{key}", growth / 1e6, "MB")
 
