@@ -4,7 +4,7 @@ import amas
 import openai
 from harness.files import pdf, photo
 
-worker = amas.Worker("chat", lease_seconds=2)
+worker = amas.Worker("chat", lease_seconds=3)
 
 
 def look(ctx):

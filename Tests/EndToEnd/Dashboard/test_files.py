@@ -5,11 +5,11 @@ import threading
 
 import amas
 import pytest
-from harness import eventually, unique
+from harness import eventually, request, unique
 from harness.browser import DESKTOP, log_in
 from harness.files import pdf, photo, store_file
 from playwright.sync_api import expect
-from test_rendering import check
+from test_rendering import check, open_timeline
 
 PHOTO = photo(200_000)
 LETTER = pdf("Your claim is accepted")
@@ -119,9 +119,15 @@ def test_a_conversation_takes_files_and_shows_those_of_its_replies_state_and_his
 
 
 def test_a_task_takes_files_and_shows_them_in_its_approval_stream_journal_and_result(page, serve, tmp_path):
+    def look(ctx):
+        content = [{"type": "image_url", "image_url": {"url": ctx.files[0].url}}]
+        body = {"model": "openai", "messages": [{"role": "user", "content": content}]}
+        request("POST", f"{ctx.base_url}/chat/completions", body, {"Authorization": f"Bearer {ctx.api_key}"})
+
     def claim(ctx):
         letter = ctx.step("letter", lambda: ctx.create_file(LETTER, name="claim.pdf"))
         ctx.emit(letter)
+        ctx.step("look", look, ctx)
         ctx.request_approval("pay", details={"evidence": ctx.files[0]})
         receipt = ctx.receive("receipt")["files"][0]
         return {"letter": letter, "receipt": ctx.create_file(receipt.read(), name="filed.txt")}
@@ -142,22 +148,38 @@ def test_a_task_takes_files_and_shows_them_in_its_approval_stream_journal_and_re
     page.get_by_role("button", name="Send").click()
     assert downloaded(page.get_by_role("region", name="Result of"), "filed.txt") == b"12 EUR"
 
-    checkpoint = page.locator(".entry", has=page.get_by_text("letter", exact=True)).first
-    checkpoint.locator("summary").first.click()
-    assert downloaded(checkpoint, "claim.pdf") == LETTER
+    timeline = page.get_by_role("region", name="Timeline")
+    expect(page.locator(".subtitle .badge")).to_have_text("completed")
+    open_timeline(page)
+    assert downloaded(timeline, "claim.pdf") == LETTER
+    prompt = timeline.locator(".facts > div", has=page.get_by_text("Prompt", exact=True))
+    expect_image(prompt, "bag.png")
+    expect(prompt).not_to_contain_text("not stored")
     page.get_by_role("link", name="Input", exact=True).click()
     expect_image(page.get_by_role("region", name="Input"), "bag.png")
+
+
+def test_a_refused_upload_is_explained_and_the_form_can_be_sent_without_it(page, serve, tmp_path):
+    with (tmp_path / "film.mov").open("wb") as film:
+        film.truncate(101 << 20)
+    log_in(page, f"/ui/tasks/new?agent={serve(lambda ctx: len(ctx.files))}")
+    page.locator("input[type=file]").set_input_files(tmp_path / "film.mov")
+    page.get_by_role("button", name="Submit").click()
+    expect(page.get_by_role("alert")).to_contain_text("The upload of film.mov failed")
+    page.get_by_role("button", name="Remove film.mov").click()
+    page.get_by_role("button", name="Submit").click()
+    expect(page.get_by_role("region", name="Result of").locator("pre")).to_have_text("0")
 
 
 def test_an_image_loads_when_it_is_in_view_and_a_missing_file_says_so(page, cluster):
     stored = store_file(cluster, "/files", "bag.png", PHOTO)
     missing = stored | {"id": "file_" + "0" * 32, "name": "gone.png"}
-    parameters = {"code": "x = 1", "lines": list(range(200)), "photos": [stored, missing]}
+    parameters = {"lines": list(range(200)), "photos": [stored, missing]}
     agent = unique("idle")
     cluster.api("POST", "/agents", {"name": agent, "queue": agent})
     task_id = cluster.submit("Photos", task_type=agent, parameters=parameters, auto_execute=False)
     requests = []
-    page.on("request", lambda request: "/files/" in request.url and requests.append(request.url))
+    page.on("request", lambda sent: "/files/" in sent.url and requests.append(sent.url))
     log_in(page, f"/ui/tasks/{task_id}")
     page.set_viewport_size({"width": DESKTOP["width"], "height": 300})
     page.get_by_role("link", name="Input", exact=True).click()

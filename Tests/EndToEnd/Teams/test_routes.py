@@ -106,12 +106,12 @@ class World:
         """An archived task, a completed one, a dead letter, one that awaits approval, a running one and its child."""
         cluster, owner = self.cluster, self.owner
         with settings(cluster, retained_limit_bytes=1):
-            self.files.append(self.store_file("archived"))
-            archived = owner.submit(title=MARKER, callback_url=outside.url, files=self.files[-1:], **CODE)
+            archived = owner.submit(title=MARKER, callback_url=outside.url, **CODE)
             cluster.wait_for(archived)
             eventually(lambda: owner.api("GET", "/notifications")["total"], "PostgreSQL")
             eventually(lambda: cluster.api("GET", "/cluster")["tasks"]["completed"] == 0, "the eviction")
-        completed = owner.submit(self.name, title=MARKER, depends_on=[archived])
+        self.files.append(self.store_file("attached"))
+        completed = owner.submit(self.name, title=MARKER, depends_on=[archived], files=self.files[-1:])
         owner.complete(owner.claim(self.name, 30)[0], MARKER).require_success("complete")
         late = owner.submit(self.name, title=MARKER, deadline_seconds=0.1)
         cluster.wait_for(late)

@@ -123,6 +123,13 @@ def test_a_chat_attaches_to_its_first_message_and_saves_emitted_and_returned_fil
     ]
 
 
+def test_a_file_beyond_the_limit_is_named(amas, serve, tmp_path):
+    with (tmp_path / "film.mov").open("wb") as film:
+        film.truncate(101 << 20)
+    error = amas("run", serve(copies), "--attach", "film.mov", code=2).stderr
+    assert "cannot attach film.mov" in error and "inputs.file_megabytes" in error
+
+
 def test_only_a_token_with_file_megabytes_uploads(cluster, amas, serve):
     agent = serve(copies, TURNS)
     route = f"/agents/{agent}/conversations/key/files"
