@@ -1,8 +1,26 @@
 /** Uses one conversation from a web page, with a conversation token. It needs only `fetch`. */
 
-import { conversationPath, isFinished, LONG_POLL_SECONDS, strongQuery, taskPath } from "./client/requests.ts";
+import {
+  conversationPath,
+  filePath,
+  isFinished,
+  LONG_POLL_SECONDS,
+  query,
+  strongQuery,
+  taskPath,
+} from "./client/requests.ts";
 import { Stream, Transcript } from "./client/streams.ts";
 import { disconnected, either, readJson, send } from "./transport/fetch.ts";
+import { readFile } from "./transport/file-downloads.ts";
+import {
+  bytesOf,
+  checkFiles,
+  type FileInput,
+  storeFiles,
+  UPLOAD_HEADERS,
+  type Upload,
+  uploadQuery,
+} from "./transport/file-inputs.ts";
 import {
   EndpointFailure,
   errorOf,
@@ -14,10 +32,13 @@ import {
   splitUrls,
 } from "./transport/http-failover.ts";
 import type { CallOptions } from "./transport/transport.ts";
+import { type File, type FileReference, type FileSource, filesIn, withFiles } from "./values/file.ts";
+import { isRasterImage, UNKNOWN_TYPE } from "./values/file-names.ts";
 import { type Json, stringify } from "./values/json.ts";
 
 export { type Stream, type StreamItem, Transcript } from "./client/streams.ts";
 export { AccessDenied, AmasError, APIError, Unavailable } from "./errors.ts";
+export { File, type FileReference } from "./values/file.ts";
 
 export interface ConversationOptions {
   url: string | readonly string[];
@@ -29,11 +50,22 @@ export interface ConversationOptions {
   retrySeconds?: number;
 }
 
+export interface SendOptions {
+  /** Such as the `files` of an input or of a drop. The token needs `fileMegabytes`. */
+  files?: Iterable<Exclude<FileInput, string>>;
+  ifBusy?: "queue" | "reject";
+  idempotencyKey?: string;
+  /** Stops the uploads. A message that is already on its way may still add a turn. */
+  signal?: AbortSignal;
+}
+
 export interface Turn {
   id: string;
   number: number;
   sender: "token" | "application";
   message: Json;
+  /** The files that were sent with the message. */
+  files: File[];
   createdAt: Date;
 }
 
@@ -47,11 +79,15 @@ export interface Reply {
   isTruncated: boolean;
   /** What the agent has returned; null before that. */
   data: Json;
+  /** The files in `values` and `data`, each once. */
+  files: File[];
   approvals: { request: string; subject: string; details: Json }[];
 }
 
 /** A node does not hold a request for a turn that has an open approval. */
 const APPROVAL_POLL_SECONDS = 1;
+/** For calls that use the file store. */
+const TRANSFER_SECONDS = 30;
 
 export class Conversation {
   readonly #options: ConversationOptions;
@@ -65,21 +101,35 @@ export class Conversation {
     this.#failover = new Failover(splitUrls(options.url).map((url) => ({ url })));
   }
 
-  /** Adds a turn once, however often the request is repeated. */
-  async send(
-    value: unknown,
-    options: { ifBusy?: "queue" | "reject"; idempotencyKey?: string } = {},
-  ): Promise<{ id: string }> {
-    const task = await this.#post(`${this.#path}/messages`, { value, if_busy: options.ifBusy }, options.idempotencyKey);
+  /** Uploads the files, and adds a turn once, however often the request is repeated. */
+  async send(value: unknown, { files, ifBusy, idempotencyKey, signal }: SendOptions = {}): Promise<{ id: string }> {
+    const stored = await storeFiles(checkFiles(files), (upload) => this.#upload(upload, signal));
+    signal?.throwIfAborted();
+    const task = await this.#post(`${this.#path}/messages`, { value, files: stored, if_busy: ifBusy }, idempotencyKey);
     return { id: task.task_id };
+  }
+
+  /**
+   * Returns a file's checked bytes, as for `URL.createObjectURL`. Such a URL has the page's origin, so the `Blob` of any
+   * file but a PNG, JPEG, GIF or WebP has the type `application/octet-stream`, which runs no script.
+   *
+   * @param turnId The turn whose message, reply or public approval has the file.
+   * @param file A `File` or its JSON.
+   */
+  async download(turnId: string, file: FileReference, { signal }: { signal?: AbortSignal } = {}): Promise<Blob> {
+    const bytes = await this.#filesOf(turnId, signal).read(file);
+    return new Blob([bytes], { type: isRasterImage(file.media_type) ? file.media_type : UNKNOWN_TYPE });
   }
 
   /** The last public turns, or those before a turn's number, oldest first. */
   async turns({ limit = 20, before }: { limit?: number; before?: number } = {}): Promise<Turn[]> {
     const { turns } = await this.#request(`${this.#path}/turns${strongQuery({ limit, before })}`, {}, readJson);
-    return turns
-      .reverse()
-      .map(({ task_id, created_at, ...turn }: Json) => ({ id: task_id, createdAt: new Date(created_at), ...turn }));
+    return turns.reverse().map(({ task_id, created_at, ...turn }: Json) => ({
+      id: task_id,
+      createdAt: new Date(created_at),
+      files: [],
+      ...withFiles(turn, this.#filesOf(task_id)),
+    }));
   }
 
   /** Reports the whole reply after each change, and returns it when the turn has finished, whatever its status. */
@@ -96,7 +146,15 @@ export class Conversation {
       const { values, isTruncated } = transcript;
       const data = isFinished(status) ? (task.result?.data ?? null) : null;
       const text = transcript.text || (typeof data === "string" ? data : "");
-      const reply = { status, text, values, isTruncated, data, approvals: task.approvals };
+      const reply = {
+        status,
+        text,
+        values,
+        isTruncated,
+        data,
+        files: filesIn([values, data]),
+        approvals: task.approvals,
+      };
       signal.throwIfAborted();
       onChange?.(reply);
       return reply;
@@ -113,7 +171,7 @@ export class Conversation {
         // A held request would delay the news that an approval is no longer open.
         const wait = task.approvals.length > 0 ? 0 : LONG_POLL_SECONDS;
         const poll = { headers: { prefer: `wait=${wait}` }, timeoutSeconds: REQUEST_SECONDS + wait, signal };
-        task = await this.#request(taskPath(turnId) + strongQuery(), poll, readJson);
+        task = withFiles(await this.#request(taskPath(turnId) + strongQuery(), poll, readJson), this.#filesOf(turnId));
         if (isFinished(task.status)) return;
         if (stringify(task.approvals) !== known) report();
         else await sleep(APPROVAL_POLL_SECONDS, signal);
@@ -131,7 +189,8 @@ export class Conversation {
   stream(turnId: string, { offset, signal }: { offset?: number; signal?: AbortSignal } = {}): Stream {
     const path = `${taskPath(turnId)}/stream`;
     const options = { headers: { accept: "text/event-stream" }, signal };
-    return new Stream((from) => this.#request(path + strongQuery({ from }), options, async (each) => each), offset);
+    const open = (from: string): Promise<Response> => this.#request(path + strongQuery({ from }), options, unread);
+    return new Stream(open, offset, this.#filesOf(turnId));
   }
 
   async approve(turnId: string, decision: { request: string; reason?: string }): Promise<void> {
@@ -146,6 +205,19 @@ export class Conversation {
   async stop(turnId?: string): Promise<void> {
     const path = turnId === undefined ? "/chat/stop" : `${taskPath(turnId)}/cancel`;
     await this.#request(path, { headers: { "content-type": "application/json" }, body: "{}" }, readJson);
+  }
+
+  async #upload(upload: Upload, signal: AbortSignal | undefined): Promise<FileReference> {
+    const body = await bytesOf(upload, withoutDisk);
+    const options = { body, headers: UPLOAD_HEADERS, timeoutSeconds: TRANSFER_SECONDS, signal };
+    return this.#request(`${this.#path}/files${uploadQuery(upload)}`, options, readJson);
+  }
+
+  /** A token may read a file only through a public turn that has it. */
+  #filesOf(turnId: string, signal?: AbortSignal): FileSource {
+    const open = (file: FileReference): Promise<Response> =>
+      this.#request(filePath(file) + query({ task_id: turnId }), { timeoutSeconds: TRANSFER_SECONDS, signal }, unread);
+    return { read: (file) => readFile(file, open), save: withoutDisk };
   }
 
   /** `crypto.randomUUID` exists only on HTTPS pages. */
@@ -182,4 +254,12 @@ export class Conversation {
       });
     return this.#token;
   }
+}
+
+async function unread(response: Response): Promise<Response> {
+  return response;
+}
+
+async function withoutDisk(): Promise<never> {
+  throw new TypeError("amas/browser cannot use a path; send a Blob, and get one from download");
 }

@@ -9,6 +9,7 @@ export { type Action, Context, current, type Winner } from "./worker/context.ts"
 export type { ConversationHistory, UnfinishedTurn } from "./worker/conversation.ts";
 export type { AgentOptions } from "./worker/definitions.ts";
 export { durableTools } from "./worker/durable-tools.ts";
+export { type FilePart, filePart, type UserMessage, userMessage } from "./worker/file-parts.ts";
 export type { Logger } from "./worker/log.ts";
 export type { Approval, ApprovalOptions, Selected, SpawnOptions, When } from "./worker/operations.ts";
 export { streamReply } from "./worker/stream-reply.ts";

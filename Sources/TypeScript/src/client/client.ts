@@ -1,8 +1,11 @@
-import type * as files from "node:fs/promises";
 import type { Loader } from "../transport/dev-node.ts";
 import { FetchTransport, loadIfPresent } from "../transport/fetch-transport.ts";
+import { readFile } from "../transport/file-downloads.ts";
+import { type FileContent, type FileInput, type FileOptions, uploadOf } from "../transport/file-inputs.ts";
 import { sleep } from "../transport/http-failover.ts";
+import { readPath } from "../transport/local-files.ts";
 import type { ClientTransport } from "../transport/transport.ts";
+import { type File, type FileReference, withFiles } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
 import { bodyOf, type ClientOptions, Connection, once, TRANSFER_SECONDS, type WaitOptions } from "./connection.ts";
@@ -11,6 +14,8 @@ import { query, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.
 import { readEvents, Stream } from "./streams.ts";
 
 export interface SubmitOptions extends TaskFields {
+  /** The task's `ctx.files`. New ones are uploaded first. */
+  files?: Iterable<FileInput>;
   idempotencyKey?: string;
   /** The parent of the task's trace. The default is OpenTelemetry's active span, and null sends none. */
   traceparent?: string | null;
@@ -59,6 +64,7 @@ export interface BacktestOptions {
   signal?: AbortSignal;
 }
 
+const TASKS = { tasks: "/tasks", files: "/files" };
 const BACKTEST_POLL_SECONDS = 0.5;
 const EVENTS_IDLE_SECONDS = 45;
 /** A move waits for a worker's dry replay. */
@@ -70,7 +76,7 @@ export class Client {
 
   constructor(options: ClientOptions = {}) {
     if (typeof options !== "object") throw new TypeError("a client takes options: new Client({ url, token })");
-    this.#connection = new Connection(options, this.createTransport(options));
+    this.#connection = new Connection(options, this.createTransport(options), this.loader);
   }
 
   /** @internal */
@@ -91,7 +97,7 @@ export class Client {
   /** Creates a task once, however often the request is repeated. */
   async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Task> {
     const fields = { ...options, title: options.title ?? taskType, taskType, parameters };
-    return this.#connection.task("POST", "/tasks", once(fields));
+    return this.#connection.submit(TASKS, fields);
   }
 
   /** Submits a task and waits for it. Throws `TaskFailed` unless it completes. */
@@ -100,7 +106,7 @@ export class Client {
     parameters: object = {},
     options: SubmitOptions & WaitOptions = {},
   ): Promise<Task<Data>> {
-    return this.#connection.run("/tasks", { ...options, title: options.title ?? taskType, taskType, parameters });
+    return this.#connection.run(TASKS, { ...options, title: options.title ?? taskType, taskType, parameters });
   }
 
   /** The caller's conversation with this key, or that of a team or another user. Its first message creates it. */
@@ -177,7 +183,8 @@ export class Client {
 
   /** What a worker's agent has returned. A plan of several steps needs `step`. */
   async data<Data = Json>(taskId: string, options: { step?: string } = {}): Promise<Data> {
-    return this.#connection.read(`${taskPath(taskId)}/data${strongQuery(options)}`);
+    const data = await this.#connection.read(`${taskPath(taskId)}/data${strongQuery(options)}`);
+    return withFiles(data, this.#connection.files);
   }
 
   /** The entries of the task's journal, oldest first. The `prompt` of a model call has its messages in place. */
@@ -218,7 +225,8 @@ export class Client {
   /** What the task's agents emit, until the task finishes. It reconnects by itself. */
   stream(taskId: string, { offset, signal }: { offset?: number; signal?: AbortSignal } = {}): Stream {
     const path = `${taskPath(taskId)}/stream`;
-    return new Stream((from) => this.#connection.listen(path + strongQuery({ from }), { signal }), offset);
+    const open = (from: string): Promise<Response> => this.#connection.listen(path + strongQuery({ from }), { signal });
+    return new Stream(open, offset, this.#connection.files);
   }
 
   /** Adds a message to the task's mailbox once, however often the request is repeated. */
@@ -236,17 +244,31 @@ export class Client {
     const name = options.name ?? (typeof source === "string" && source.split(/[/\\]/).at(-1));
     if (!name) throw new TypeError("an upload of bytes needs a name, such as sales.csv");
     const upload = await this.#connection.call("POST", `/uploads${query({ name })}`, {
-      body: (typeof source === "string" ? await this.#readFile(source) : source) as Uint8Array,
+      body: (typeof source === "string" ? await readPath(source, this.loader) : source) as Uint8Array,
       headers: { "content-type": "application/octet-stream" },
       timeoutSeconds: TRANSFER_SECONDS,
     });
     return `upload:${upload.upload_id}`;
   }
 
-  #readFile(path: string): Promise<Uint8Array> {
-    const module = this.loader<typeof files | undefined>("node:fs/promises");
-    if (!module) throw new TypeError("this runtime cannot read a file; upload its bytes");
-    return module.readFile(path);
+  /**
+   * Stores a file for the parameters of a task, or for a message to one. It expires after 24 hours unless a task names
+   * it. The option `files` needs no such call.
+   *
+   * @param content Bytes, text, a `Blob`, or `{ path }` for a local file.
+   * @param options The file's `name`, and optionally its `mediaType`.
+   */
+  async createFile(content: FileContent, options: FileOptions & { signal?: AbortSignal } = {}): Promise<File> {
+    return this.#connection.createFile(TASKS, uploadOf(content, options), options.signal);
+  }
+
+  /**
+   * Returns the bytes of a file, after checking their size and digest. `file.save(path)` streams them to a disk.
+   *
+   * @param file A `File` or its JSON, of a task or a conversation that the caller may read.
+   */
+  download(file: FileReference, { signal }: { signal?: AbortSignal } = {}): Promise<Uint8Array<ArrayBuffer>> {
+    return readFile(file, () => this.#connection.openFile(file, signal));
   }
 
   async #control(taskId: string, action: string, fields: object): Promise<Task> {

@@ -2,12 +2,24 @@
 
 import { AmasError } from "../errors.ts";
 import type { ConnectionOptions } from "../transport/credentials.ts";
+import type { Loader } from "../transport/dev-node.ts";
+import { bytesOf, checkFiles, storeFiles, UPLOAD_HEADERS, type Upload, uploadQuery } from "../transport/file-inputs.ts";
 import { REQUEST_SECONDS, retryFor, sleep } from "../transport/http-failover.ts";
+import { readPath, sourceOf } from "../transport/local-files.ts";
 import type { CallOptions, ClientTransport } from "../transport/transport.ts";
 import { brand } from "../values/brands.ts";
-import { type Json, snakeCased, stringify } from "../values/json.ts";
+import { File, type FileReference, type FileSource, withFiles } from "../values/file.ts";
+import { type Json, parse, snakeCased, stringify } from "../values/json.ts";
 import { type Task, taskOf } from "../values/task.ts";
-import { isFinished, LONG_POLL_SECONDS, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.ts";
+import {
+  filePath,
+  isFinished,
+  LONG_POLL_SECONDS,
+  query,
+  SHORTEST_POLL_SECONDS,
+  strongQuery,
+  taskPath,
+} from "./requests.ts";
 
 export interface ClientOptions extends ConnectionOptions {
   /** How long a failed call is repeated before it throws `Unavailable`. The default is 30. */
@@ -39,15 +51,26 @@ brand({ TaskFailed });
 /** Options in camel case, which become a request's body. */
 type Fields = Json;
 
+/** The routes that create a task and its new files, and the query fields that select a conversation's owner. */
+export interface Destination {
+  tasks: string;
+  files: string;
+  owner?: object;
+}
+
 export const TRANSFER_SECONDS = 70;
 
 export class Connection {
   readonly transport: ClientTransport;
+  readonly files: FileSource;
+  readonly #loader: Loader;
   readonly #retrySeconds: number;
   readonly #preferences: string[];
 
-  constructor(options: ClientOptions, transport: ClientTransport) {
+  constructor(options: ClientOptions, transport: ClientTransport, loader: Loader) {
     this.transport = transport;
+    this.files = sourceOf((file) => this.openFile(file), loader);
+    this.#loader = loader;
     this.#retrySeconds = options.retrySeconds ?? 30;
     this.#preferences = options.minimal ? ["return=minimal"] : [];
   }
@@ -65,6 +88,29 @@ export class Connection {
     return this.transport.stream("GET", path, { retry: retryFor(this.#retrySeconds), ...options, headers });
   }
 
+  async openFile(file: FileReference, signal?: AbortSignal): Promise<Response> {
+    return this.listen(filePath(file), { headers: { accept: "*/*" }, timeoutSeconds: TRANSFER_SECONDS, signal });
+  }
+
+  /** An upload is safe to repeat without an idempotency key, because the content determines the file's ID. */
+  async createFile({ files, owner }: Destination, upload: Upload, signal?: AbortSignal): Promise<File> {
+    const body = await bytesOf(upload, (path) => readPath(path, this.#loader));
+    const options = { body, headers: UPLOAD_HEADERS, timeoutSeconds: TRANSFER_SECONDS, signal };
+    return new File(await this.call("POST", files + uploadQuery(upload, owner), options), this.files);
+  }
+
+  /** Uploads the new ones of `files`, and then creates a task or a turn once. */
+  async submit(destination: Destination, { files, ...fields }: Fields, deadline = 0): Promise<Task> {
+    // The caller may change its objects during an upload.
+    const request = once(fields);
+    const checked = checkFiles(files);
+    if (checked.length > 0) {
+      const stored = await storeFiles(checked, (upload) => this.createFile(destination, upload, fields.signal));
+      request.body = stringify({ ...parse(String(request.body)), files: stored });
+    }
+    return this.task("POST", destination.tasks + query(destination.owner ?? {}), request, deadline);
+  }
+
   /** A call that returns a task. The node holds it until the task finishes, but not beyond the deadline. */
   async task(method: string, path: string, options: CallOptions = {}, deadline = 0): Promise<Task> {
     const wait = Math.floor(Math.max(0, Math.min(LONG_POLL_SECONDS, deadline - now())));
@@ -73,15 +119,16 @@ export class Connection {
     const document = await this.call(method, path, { ...options, headers, timeoutSeconds: REQUEST_SECONDS + wait });
     if (!document?.task_id)
       throw new AmasError("the response is not a task; check that the URL is that of an AMAS cluster");
-    const task = taskOf(document);
-    if (document.result?.data_file)
-      task.data = await this.read(`${taskPath(task.id)}/data${strongQuery()}`, options.signal);
+    const task = taskOf(withFiles(document, this.files));
+    if (document.result?.data_file) {
+      task.data = withFiles(await this.read(`${taskPath(task.id)}/data${strongQuery()}`, options.signal), this.files);
+    }
     return task;
   }
 
-  async run(path: string, { timeout = Infinity, ...fields }: Fields): Promise<Task> {
+  async run(destination: Destination, { timeout = Infinity, ...fields }: Fields): Promise<Task> {
     const deadline = now() + timeout;
-    let task = await this.task("POST", path, once(fields), deadline);
+    let task = await this.submit(destination, fields, deadline);
     if (!isFinished(task.status)) task = await this.wait(task.id, { timeout: deadline - now(), signal: fields.signal });
     if (task.status !== "completed") throw new TaskFailed(task);
     return task;

@@ -1,7 +1,10 @@
 import { APIError } from "../errors.ts";
+import type { FileInput } from "../transport/file-inputs.ts";
+import { withFiles } from "../values/file.ts";
+import { restoreItems } from "../values/history-items.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
-import { bodyOf, type Connection, once, type WaitOptions } from "./connection.ts";
+import { bodyOf, type Connection, type Destination, type WaitOptions } from "./connection.ts";
 import { conversationPath, query } from "./requests.ts";
 
 export interface Owner {
@@ -10,6 +13,8 @@ export interface Owner {
 }
 
 export interface TurnOptions extends TaskFields {
+  /** The turn's `ctx.files`. New ones are uploaded first. */
+  files?: Iterable<FileInput>;
   ifBusy?: "queue" | "reject" | "interrupt";
   /** Shows the turn to the holders of the conversation's tokens. */
   public?: boolean;
@@ -26,6 +31,8 @@ export interface TokenLimits {
   messageBytes?: number;
   queuedTurns?: number;
   connections?: number;
+  /** How much its holder may upload in sum. The default is nothing. */
+  fileMegabytes?: number;
 }
 
 const HISTORY_PAGE_ITEMS = 500;
@@ -37,6 +44,7 @@ export class Conversation {
   readonly #connection: Connection;
   readonly #owner: Owner;
   readonly #path: string;
+  readonly #destination: Destination;
 
   constructor(connection: Connection, agent: string, key: string, owner: Owner) {
     this.agent = agent;
@@ -44,21 +52,22 @@ export class Conversation {
     this.#connection = connection;
     this.#owner = owner;
     this.#path = conversationPath(agent, key);
+    this.#destination = { tasks: `${this.#path}/messages`, files: `${this.#path}/files`, owner };
   }
 
   /** Adds a turn once, however often the request is repeated. */
   async send(value: unknown, options: TurnOptions = {}): Promise<Task> {
-    return this.#connection.task("POST", `${this.#path}/messages${query(this.#owner)}`, once({ value, ...options }));
+    return this.#connection.submit(this.#destination, { value, ...options });
   }
 
   /** Sends a message, and returns what the agent returns. Throws `TaskFailed` unless the turn completes. */
   async ask<Data = Json>(value: unknown, options: TurnOptions & WaitOptions = {}): Promise<Data> {
-    return (await this.#connection.run(`${this.#path}/messages${query(this.#owner)}`, { value, ...options })).data;
+    return (await this.#connection.run(this.#destination, { value, ...options })).data;
   }
 
   /** The JSON of the state after the last completed turn. It is empty if the conversation does not exist. */
   async state(): Promise<Json> {
-    return (await this.#request("GET", ""))?.state ?? {};
+    return withFiles((await this.#request("GET", ""))?.state ?? {}, this.#connection.files);
   }
 
   /** The JSON of all items or of the `last` ones, oldest first. */
@@ -73,7 +82,8 @@ export class Conversation {
       start = page.start + page.items.length;
       if (start >= page.length) break;
     }
-    return items.slice(0, last);
+    const { files } = this.#connection;
+    return withFiles(await restoreItems(items.slice(0, last), files), files);
   }
 
   /** Lets a conversation whose turns fail with `state_lost` continue from the state that is left. */

@@ -1,6 +1,8 @@
 /** `amas/client`. It imports none of Node's modules, and needs only `fetch`. */
 
 export { AccessDenied, AmasError, APIError, Unavailable } from "../errors.ts";
+export type { FileContent, FileInput, FileOptions } from "../transport/file-inputs.ts";
+export { File, type FileReference } from "../values/file.ts";
 export type { Task, TaskFields } from "../values/task.ts";
 export {
   type BacktestOptions,

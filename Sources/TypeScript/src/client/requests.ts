@@ -1,5 +1,7 @@
 /** What the requests of all clients share. This file also runs in browsers. */
 
+import { type FileReference, isReference } from "../values/file.ts";
+
 export const LONG_POLL_SECONDS = 10;
 /** A node that has too many waiting requests responds at once. */
 export const SHORTEST_POLL_SECONDS = 0.2;
@@ -22,6 +24,11 @@ export function strongQuery(fields: object = {}): string {
 export function query(fields: object): string {
   const given = Object.entries(fields).filter(([, value]) => value !== undefined);
   return given.length > 0 ? `?${new URLSearchParams(given)}` : "";
+}
+
+export function filePath(file: FileReference): string {
+  if (!isReference(file)) throw new TypeError("a download needs a File, or its JSON");
+  return `/files/${file.id}`;
 }
 
 export function conversationPath(agent: string, key: string): string {

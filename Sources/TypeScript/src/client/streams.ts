@@ -2,6 +2,7 @@
 
 import { AmasError } from "../errors.ts";
 import { sleep } from "../transport/http-failover.ts";
+import { type FileSource, withFiles } from "../values/file.ts";
 import { type Json, parse } from "../values/json.ts";
 import { SHORTEST_POLL_SECONDS } from "./requests.ts";
 
@@ -49,10 +50,12 @@ export class Stream implements AsyncIterable<StreamItem> {
   /** The task's final status, once the last page has arrived. */
   status: string | undefined;
   readonly #open: (cursor: string) => Promise<Response>;
+  readonly #files: FileSource | undefined;
   #cursor: string;
   #unread: IterableIterator<StreamItem> = [].values();
 
-  constructor(open: (cursor: string) => Promise<Response>, offset = 0) {
+  constructor(open: (cursor: string) => Promise<Response>, offset = 0, files?: FileSource) {
+    this.#files = files;
     this.#open = open;
     this.#cursor = String(offset);
   }
@@ -69,7 +72,7 @@ export class Stream implements AsyncIterable<StreamItem> {
         if (!page.items) continue;
         this.#cursor = page.cursor;
         this.status = page.status;
-        this.#unread = itemsOf(page).values();
+        this.#unread = itemsOf(this.#files ? withFiles(page, this.#files) : page).values();
         yield this.#unread;
       }
       if (!this.status) await sleep(SHORTEST_POLL_SECONDS);

@@ -5,6 +5,7 @@ import { Interrupted } from "../errors.ts";
 import { type Lease, NoRoomForChild } from "../transport/lease.ts";
 import type { ErrorClasses } from "../values/error-classes.ts";
 import { digest } from "../values/text.ts";
+import { AttemptFiles } from "./attempt-files.ts";
 import { CaughtErrors } from "./caught-errors.ts";
 import { History } from "./history.ts";
 import type { Operation } from "./operation.ts";
@@ -63,6 +64,7 @@ export class Attempt {
   readonly host: Host;
   readonly history: History;
   readonly stream: Stream;
+  readonly files: AttemptFiles;
   readonly caught = new CaughtErrors();
   readonly readiness = new Readiness();
   /** The digest of the worker's version. */
@@ -91,6 +93,7 @@ export class Attempt {
     this.host = host;
     this.history = new History(lease);
     this.stream = new Stream(lease, (error) => this.fail(error));
+    this.files = new AttemptFiles(this);
     this.version = host.version && digest(host.version);
     this.ended = new Promise((resolve) => {
       this.#resolveEnded = resolve;

@@ -262,7 +262,7 @@ export function deliveryOf(
 ): Delivery {
   const { branch } = call;
   const { level } = branch;
-  const error = content.error && fromStored(content.error, attempt.host.errors);
+  const error = content.error && fromStored(content.error, attempt.host.errors, attempt.files);
   let thrown: Thrown | undefined;
   if (content.error && !isCancellation({ error })) {
     const isFinal = call.isOnce && !(error instanceof RetryLater);

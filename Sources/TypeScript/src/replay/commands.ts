@@ -2,7 +2,7 @@
 
 import { Cancelled, NonRetryableError } from "../errors.ts";
 import { renew } from "../transport/heartbeats.ts";
-import { parse, stringify } from "../values/json.ts";
+import { type Json, parse, stringify } from "../values/json.ts";
 import type { Attempt } from "./attempt.ts";
 import * as calls from "./calls.ts";
 import type { Key } from "./names.ts";
@@ -16,6 +16,8 @@ export class Command implements Operation {
   readonly #attempt: Attempt;
   readonly #route: string;
   readonly #fields: object;
+  /** Uploads the command's new files, and returns its fields with their references. A replay does not call it. */
+  upload?: (fields: Json) => Promise<object>;
 
   constructor(attempt: Attempt, label: string, route: string, fields: object, key?: Key) {
     this.label = label;
@@ -53,9 +55,21 @@ export class Command implements Operation {
   /** Returns the error if the cluster refuses the command. */
   async #send(call: Call): Promise<Error | undefined> {
     let refusal: Error | undefined;
+    let request = this.#fields;
+    if (this.upload) {
+      try {
+        request = await this.upload(request);
+      } catch (error) {
+        if (error instanceof NonRetryableError) return error;
+        throw error;
+      }
+      // The attempt or the race may have ended during the upload.
+      if (this.#attempt.ending) return undefined;
+      if (call.branch.hasLost) return void calls.drop(this.#attempt, call);
+    }
     await call.branch.level.order.commit(async () => {
       try {
-        const fields = { ...calls.fieldsOf(call), ...this.#fields };
+        const fields = { ...calls.fieldsOf(call), ...request };
         const { value } = await this.#attempt.lease.write(this.#route, fields, `"${call.name}"`);
         return calls.stored(this.#attempt, call, this, { value, notes: call.notes });
       } catch (error) {

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cancelled, Interrupted, NonRetryableError, OutcomeUnknown, RetryLater } from "../errors.ts";
+import { withFiles } from "../values/file.ts";
 import { type Json, parse, RawJson, stringify } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
 import { clean, digest, digestOfValue, uuidOf } from "../values/text.ts";
@@ -129,9 +130,10 @@ export class Step implements Operation {
   }
 
   outcomeOf({ value, notes, once }: Content): Outcome {
+    const { files } = this.#attempt;
     // A user has written this JSON.
-    if (once === "settled") return { value: structuredClone(value) };
-    return { value: notes.isVoid ? undefined : fromTyped(value) };
+    if (once === "settled") return { value: withFiles(value, files) };
+    return { value: notes.isVoid ? undefined : fromTyped(value, files) };
   }
 
   async run(call: Call): Promise<void> {

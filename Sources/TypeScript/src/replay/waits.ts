@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cancelled, NonRetryableError } from "../errors.ts";
 import { CALL_SECONDS } from "../transport/flusher.ts";
+import { withFiles } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
 import type { Attempt } from "./attempt.ts";
@@ -90,7 +91,7 @@ export class Wait implements Operation {
     }
     if (value.kind === "message") call.branch.message = digestOfValue(value, "a message");
     try {
-      return { value: this.#convert(structuredClone(value)) };
+      return { value: this.#convert(withFiles(value, this.#attempt.files)) };
     } catch (error) {
       return { error };
     }

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type Json, parse, stringify } from "../values/json.ts";
+import { MemoryFiles } from "./files.ts";
 import { MemoryTask, type Status, type TurnConversation } from "./task.ts";
 
 const DEFAULT_ATTEMPTS = 3;
@@ -14,7 +15,8 @@ export class MemoryCluster {
   now = Date.now();
   readonly tasks: MemoryTask[] = [];
   /** By `upload:ID`. */
-  readonly uploads = new Map<string, Uint8Array>();
+  readonly uploads = new Map<string, { name: string; content: Uint8Array }>();
+  readonly files = new MemoryFiles();
   readonly queue = new Set<MemoryTask>();
   readonly leases = new Map<string, MemoryTask>();
   readonly agents: ReadonlyMap<string, { definition: Json }>;
@@ -39,9 +41,20 @@ export class MemoryCluster {
     return task;
   }
 
-  upload(content: Uint8Array): string {
+  /** Submits a task of the test. The task's owner gets the files that it names. */
+  accept(agent: string, { files = [], ...fields }: Json, conversation?: TurnConversation): MemoryTask {
+    const stored = files.map((file: Json) => {
+      const upload = this.uploads.get(file);
+      return upload ? this.files.create(conversation, upload.name, undefined, upload.content) : file;
+    });
+    const task = this.submit(agent, { ...fields, files: this.files.resolve(undefined, stored) }, conversation);
+    this.files.share(task.fields, task.owner);
+    return task;
+  }
+
+  upload(content: Uint8Array, name: string): string {
     const upload = `upload:${randomUUID().replaceAll("-", "")}`;
-    this.uploads.set(upload, Uint8Array.from(content));
+    this.uploads.set(upload, { name, content: Uint8Array.from(content) });
     return upload;
   }
 

@@ -25,7 +25,7 @@ export class MemoryConversation {
 
   /** The `conversation` of a turn's job. */
   opening(task: MemoryTask): Json {
-    const { sender, value: message = null } = task.fields;
+    const { sender, value: message = null, files } = task.fields;
     const position = this.turns.indexOf(task);
     const earlier = this.turns.slice(0, position).slice(-UNFINISHED_TURNS);
     const unfinished = earlier.slice(earlier.findLastIndex((each) => each.status === "completed") + 1).map(describe);
@@ -40,7 +40,11 @@ export class MemoryConversation {
       history_length: this.history.length,
       unfinished_turns: exported?.unfinished_turns ?? unfinished,
     };
-    return { ...turn, start: { ...turn, sender, message, ...memory }, history_tail: this.history.slice(-TAIL_ITEMS) };
+    return {
+      ...turn,
+      start: { ...turn, sender, message, files, ...memory },
+      history_tail: this.history.slice(-TAIL_ITEMS),
+    };
   }
 
   page({ start, limit = PAGE_ITEMS }: Json): Json {
@@ -56,7 +60,7 @@ export class MemoryConversation {
 }
 
 function describe(task: MemoryTask): Json {
-  const { sender, value: message } = task.fields;
+  const { sender, value: message, files } = task.fields;
   const checkpoints = task.values().map(({ name, value }) => ({ name, value }));
-  return { task_id: task.id, status: task.status, sender, message, checkpoints, omitted_checkpoints: 0 };
+  return { task_id: task.id, status: task.status, sender, message, files, checkpoints, omitted_checkpoints: 0 };
 }

@@ -3,12 +3,21 @@ import type { SubmitOptions } from "../client/client.ts";
 import type { TurnOptions } from "../client/conversation.ts";
 import { conversationPath } from "../client/requests.ts";
 import { APIError } from "../errors.ts";
+import {
+  checkFiles,
+  type FileContent,
+  type FileOptions,
+  storeFiles,
+  type Upload,
+  uploadOf,
+} from "../transport/file-inputs.ts";
+import type { File, FileReference } from "../values/file.ts";
+import { restoreItems } from "../values/history-items.ts";
 import { type Json, snakeCased } from "../values/json.ts";
 import type { Action } from "../worker/context.ts";
 import type { Agent, AgentOptions } from "../worker/definitions.ts";
 import { checkOptions } from "../worker/operations.ts";
 import { Worker } from "../worker/worker.ts";
-import { copy } from "./cluster.ts";
 import { MemoryConversation } from "./conversation.ts";
 import { Driver, type EnvironmentOptions, ReplayError } from "./driver.ts";
 import { readStep, restore } from "./export.ts";
@@ -64,14 +73,36 @@ export class Environment {
 
   async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Run> {
     if (this.#hasTurns(taskType)) throw new Error(`the agent ${taskType} takes only messages; use env.conversation`);
-    const task = this.#driver.cluster.submit(taskType, { ...snakeCased(options), parameters });
+    const { cluster } = this.#driver;
+    const files = options.files && (await storeFiles(checkFiles(options.files), (each) => cluster.files.upload(each)));
+    const task = cluster.accept(taskType, { ...snakeCased(options), parameters, files });
     await this.#driver.settle();
     return new Run(this.#driver, task);
   }
 
   /** Stores the file at a path, or bytes. Returns `upload:ID` for a task's `target` or parameters. */
-  async upload(source: string | Uint8Array): Promise<string> {
-    return this.#driver.cluster.upload((typeof source === "string" ? await readFile(source) : source) as Uint8Array);
+  async upload(source: string | Uint8Array, options: { name?: string } = {}): Promise<string> {
+    if (typeof source !== "string") return this.#driver.cluster.upload(source, options.name ?? "");
+    return this.#driver.cluster.upload(await readFile(source), options.name ?? source);
+  }
+
+  /**
+   * Stores a file for parameters or a message, as `client.createFile` does.
+   *
+   * @param content Bytes, text, a `Blob`, or `{ path }` for a local file.
+   * @param options The file's `name`, and optionally its `mediaType`.
+   */
+  async createFile(content: FileContent, options: FileOptions = {}): Promise<File> {
+    return this.#driver.cluster.files.upload(uploadOf(content, options));
+  }
+
+  /**
+   * Returns the bytes of a file, as `client.download` does.
+   *
+   * @param file A `File` or its JSON, of any task or conversation of this environment.
+   */
+  download(file: FileReference): Promise<Uint8Array<ArrayBuffer>> {
+    return this.#driver.cluster.files.source.read(file);
   }
 
   conversation(agent: string, key: string): Conversation {
@@ -126,6 +157,9 @@ export class Conversation {
 
   async send(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Run> {
     const { ifBusy = "queue", user = "test", idempotencyKey } = options;
+    const { cluster } = this.#driver;
+    const upload = (each: Upload): Promise<File> => cluster.files.upload(each, this.#stored);
+    const files = options.files && (await storeFiles(checkFiles(options.files), upload));
     const { agent, current, turns } = this.#stored;
     if (!["queue", "reject", "interrupt"].includes(ifBusy))
       throw new TypeError("ifBusy must be queue, reject or interrupt");
@@ -134,8 +168,8 @@ export class Conversation {
     if (current && ifBusy === "reject") {
       throw new APIError(409, { type: "conflict", detail: "the conversation has an unfinished turn" });
     }
-    const task = this.#driver.cluster.submit(agent, { ...snakeCased(options), value, sender: user }, this.#stored);
-    if (current && ifBusy === "interrupt") this.#driver.cluster.cancel(current);
+    const task = cluster.accept(agent, { ...snakeCased(options), value, files, sender: user }, this.#stored);
+    if (current && ifBusy === "interrupt") cluster.cancel(current);
     await this.#driver.settle();
     return new Run(this.#driver, task);
   }
@@ -145,17 +179,19 @@ export class Conversation {
   }
 
   async state(): Promise<Json> {
-    return copy(this.#stored.state ?? {});
+    return this.#driver.cluster.files.decode(this.#stored.state ?? {});
   }
 
   async history(last = Infinity): Promise<Json[]> {
-    return last > 0 ? copy(this.#stored.history.slice(-last)) : [];
+    const { files } = this.#driver.cluster;
+    return last > 0 ? files.decode(await restoreItems(this.#stored.history.slice(-last), files.source)) : [];
   }
 
   async delete(): Promise<void> {
     const { cluster } = this.#driver;
     this.#stored.turns = [];
     this.#stored.commit({ state: null, replace: true });
+    cluster.files.erase(this.#stored);
     const unfinished = cluster.tasks.filter(
       (task) => task.root.conversation === this.#stored && !task.finishedSequence,
     );

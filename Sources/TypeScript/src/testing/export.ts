@@ -26,9 +26,15 @@ export function restore(cluster: MemoryCluster, step: Json): MemoryTask {
   const start = step.conversation?.start;
   const conversation = start && new MemoryConversation(job.agent, start.key);
   conversation?.commit({ state: start.state, append: step.conversation.history });
-  const turn = start && { sender: start.sender, value: start.message, public: step.conversation.public };
+  const turn = start && {
+    sender: start.sender,
+    value: start.message,
+    files: start.files,
+    public: step.conversation.public,
+  };
   const task = cluster.submit(job.agent, { parameters: job.parameters, ...turn }, conversation);
   task.id = job.task_id;
+  cluster.files.restore(step, task.owner);
   const agent = cluster.agents.get(job.agent);
   // The task's worker may have used the prompt and the model of its own code.
   task.exported = agent ? { ...step, job: withInstructions(job, agent, job.version, null) } : step;

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { TaskFailed } from "../client/connection.ts";
+import type { File } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 import { taskOf } from "../values/task.ts";
 import { copy } from "./cluster.ts";
@@ -24,6 +25,8 @@ export class Run {
   readonly id: string;
   readonly taskType: string;
   readonly parameters: Json;
+  /** Its `ctx.files`. */
+  readonly files: File[];
   readonly #driver: Driver;
   readonly #task: MemoryTask;
 
@@ -31,9 +34,10 @@ export class Run {
   constructor(driver: Driver, task: MemoryTask) {
     this.id = task.id;
     this.taskType = task.agent;
-    this.parameters = copy(task.fields.parameters ?? {});
     this.#driver = driver;
     this.#task = task;
+    this.parameters = this.#decode(task.fields.parameters ?? {});
+    this.files = this.#decode(task.fields.files ?? []);
   }
 
   get status(): "waiting" | "waiting_approval" | "replayed" | "completed" | "failed" | "cancelled" {
@@ -58,12 +62,12 @@ export class Run {
 
   /** The JSON of the stored values, by name. */
   get checkpoints(): Record<string, Json> {
-    return Object.fromEntries(this.#task.values().map(({ name, value }) => [name, copy(value)]));
+    return Object.fromEntries(this.#task.values().map(({ name, value }) => [name, this.#decode(value)]));
   }
 
   /** The values of its stream, without those that a later attempt has discarded. */
   get emitted(): Json[] {
-    return this.#task.stream.values();
+    return this.#decode(this.#task.stream.values());
   }
 
   get children(): Run[] {
@@ -76,18 +80,19 @@ export class Run {
   }
 
   get approvals(): ApprovalRequest[] {
-    return this.#undecided().map(requestOf);
+    return this.#decode(this.#undecided().map(requestOf));
   }
 
   /** The received messages, and then the unread ones. */
   get messages(): { topic: string; value: Json }[] {
-    return this.#task.messages().map(({ topic, value }) => ({ topic, value }));
+    return this.#task.messages().map(({ topic, value }) => ({ topic, value: this.#decode(value) }));
   }
 
   async send(topic: string, value?: unknown, { user = "test" } = {}): Promise<void> {
     const { cluster } = this.#driver;
     if (this.#task.finishedSequence) throw this.#wrongState("get a message");
     const message = { kind: "message", topic, value: copy(value), sent_by: user };
+    cluster.files.share(message, this.#task.owner);
     this.#task.mailbox.push({ message, sentAt: cluster.now });
     cluster.review(this.#task);
     await this.#driver.settle();
@@ -139,11 +144,15 @@ export class Run {
   async result<Data = Json>(): Promise<Data> {
     const task = this.#task;
     await this.#driver.skip(Infinity, task);
-    if (task.status === "completed") return copy(task.completion.result);
+    if (task.status === "completed") return this.#decode(task.completion.result);
     if (task.finishedSequence)
-      throw new TaskFailed(taskOf(task.document()), { cause: task.completion.error?.traceback });
+      throw new TaskFailed(taskOf(this.#decode(task.document())), { cause: task.completion.error?.traceback });
     const waits = this.#driver.cluster.tasks.filter((each) => !each.finishedSequence).map(describeWait);
     throw new Error(`${task.agent} cannot finish: ${[...new Set(waits)].join("; ")}`);
+  }
+
+  #decode(json: Json): Json {
+    return this.#driver.cluster.files.decode(json);
   }
 
   #checkResumable(): void {
@@ -164,7 +173,7 @@ export class Run {
     const { request, reason = "", user = "test" }: Decision = decision;
     if (!this.approval) throw this.#wrongState("be approved or rejected");
     const [wait, ...others] = this.#undecided().filter(
-      (each) => !request || request === each.approval.name || isDeepStrictEqual(request, requestOf(each)),
+      (each) => !request || request === each.approval.name || isDeepStrictEqual(copy(request), requestOf(each)),
     );
     if (!wait || others.some((other) => !isDeepStrictEqual(other.approval, wait.approval))) {
       throw new Error(`request must select one of run.approvals: ${this.approvals.map(({ name }) => name).join(", ")}`);

@@ -98,6 +98,16 @@ export class MemoryTask {
     return this.parent?.root ?? this;
   }
 
+  /** What its files belong to. */
+  get owner(): object {
+    return this.root.conversation ?? this.root;
+  }
+
+  /** Those of a turn belong to its message. */
+  get #files(): Json[] {
+    return this.conversation ? [] : (this.fields.files ?? []);
+  }
+
   get depth(): number {
     return this.parent ? this.parent.depth + 1 : 0;
   }
@@ -230,6 +240,7 @@ export class MemoryTask {
       target: this.fields.target ?? null,
       parameters: this.fields.parameters ?? {},
       inputs: this.fields.inputs ?? {},
+      files: this.#files,
       budget_left_usd: this.fields.budget_usd ?? null,
       created_by: "test",
       replay_model_calls: definition.replay_model_calls ?? false,
@@ -247,7 +258,7 @@ export class MemoryTask {
       has_checkpoints: this.checkpoints.size > 0,
       deferred: false,
       dry_replay: this.isDry,
-      features: ["divergence", "flush", "once"],
+      features: ["divergence", "files", "flush", "once"],
     };
   }
 
@@ -262,6 +273,7 @@ export class MemoryTask {
       result: this.status === "completed" ? { data: this.completion.result } : null,
       summary: this.completion.summary ?? null,
       error_details: this.error === null ? null : { reason, message: this.error, subject: this.unknownCheckpoint },
+      files: this.#files,
       cost_usd: 0,
     };
   }

@@ -51,6 +51,7 @@ export class MemoryTransport implements Transport {
 
   async call(_method: string, path: string, options: CallOptions = {}): Promise<Json> {
     const route = path.slice("/work/".length);
+    if (route.startsWith("create_file?")) return this.#createFile(route, options);
     const request = parse(String(options.body));
     const isOver = (): boolean =>
       this.#cluster.leases.get(request.lease)?.isReady(request.name, this.#cluster.now) ?? true;
@@ -63,11 +64,12 @@ export class MemoryTransport implements Transport {
   }
 
   async stream(_method: string, path: string, options: CallOptions = {}): Promise<Response> {
-    if (path !== "/work/upload") throw invalid(`amas/testing does not serve ${path}`);
     const request = parse(String(options.body));
+    if (path === "/work/file") return this.#cluster.files.open(this.#leased(request.lease).owner, request.file_id);
+    if (path !== "/work/upload") throw invalid(`amas/testing does not serve ${path}`);
     const upload = `upload:${request.upload_id}`;
     const { target, parameters } = this.#leased(request.lease).fields;
-    const content = this.#cluster.uploads.get(upload);
+    const content = this.#cluster.uploads.get(upload)?.content;
     if (!content || !stringify({ target, parameters }).includes(upload)) {
       const detail = `the task's target or parameters must name ${upload}, from env.upload`;
       throw new APIError(404, { type: "not_found", detail });
@@ -77,7 +79,7 @@ export class MemoryTransport implements Transport {
   }
 
   async callModel(request: ModelRequest): Promise<Response> {
-    const { method, headers, body, signal } = request;
+    const { method, headers, signal } = request;
     const lease = headers.authorization?.split(" ")[1] ?? "";
     const task = this.#cluster.leases.get(lease);
     if (!task) return modelError(401, "unauthenticated", "the key is not the ctx.apiKey of a running step");
@@ -88,9 +90,16 @@ export class MemoryTransport implements Transport {
     if (stored) return stored;
     if (task.isDry) return modelError(409, "dry_replay", "a dry replay makes no new model call");
     if (this.url === NO_MODELS_URL) return modelError(404, "not_found", "the test has no model; pass modelsUrl");
+    let body: Uint8Array;
+    try {
+      body = this.#cluster.files.expand(task.owner, request.body);
+    } catch (error) {
+      if (!(error instanceof APIError)) throw error;
+      return modelError(error.status, error.code, error.message);
+    }
     const response = await fetch(this.url + request.path, {
       method,
-      headers,
+      headers: Object.entries(headers).filter(([name]) => name !== "content-length"),
       body: body.length > 0 ? (body as BodyInit) : null,
       signal,
     });
@@ -104,6 +113,12 @@ export class MemoryTransport implements Transport {
 
   redact(text: string): string {
     return text;
+  }
+
+  #createFile(route: string, { headers, body }: CallOptions): Json {
+    const { owner } = this.#leased(headers?.["x-amas-lease"] ?? "");
+    const { name = "", media_type } = Object.fromEntries(new URLSearchParams(route.slice(route.indexOf("?"))));
+    return this.#cluster.files.create(owner, name, media_type, body as Uint8Array);
   }
 
   #serve(route: string, request: Json): Json {
@@ -238,7 +253,8 @@ export class MemoryTransport implements Transport {
   #startChild(task: MemoryTask, request: Json, conversation?: TurnConversation): Json {
     if (task.depth >= MOST_ANCESTORS) throw invalid(`a task can have ${MOST_ANCESTORS} ancestors`);
     if (!task.isStored(request.name)) {
-      const child = this.#cluster.submit(request.task.task_type, request.task, conversation);
+      const files = this.#cluster.files.resolve(task.owner, request.task.files);
+      const child = this.#cluster.submit(request.task.task_type, { ...request.task, files }, conversation);
       child.parent = task;
       child.isDetached = request.detached;
       task.children.set(child.id, child);

@@ -3,6 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { AccessDenied, APIError, Interrupted, NonRetryableError, Unavailable } from "../errors.ts";
 import { type Json, stringify } from "../values/json.ts";
+import { UPLOAD_HEADERS } from "./file-inputs.ts";
 import { CALL_SECONDS, type Flusher, type Writer } from "./flusher.ts";
 import type { Job } from "./protocol.ts";
 import type { CallOptions, Transport } from "./transport.ts";
@@ -76,10 +77,18 @@ export class Lease implements Writer {
       .catch((error) => this.#throw(error, `the call ${call}`));
   }
 
-  download(call: string, fields: object): Promise<Response> {
+  download(call: string, fields: object, subject = `the call ${call}`): Promise<Response> {
     return this.transport
       .stream("POST", `/work/${call}`, this.#optionsFor(fields))
-      .catch((error) => this.#throw(error, `the call ${call}`));
+      .catch((error) => this.#throw(error, subject));
+  }
+
+  /** Like `read`, for a call whose body is bytes. */
+  upload(call: string, body: Uint8Array, subject: string): Promise<Json> {
+    const headers = { ...UPLOAD_HEADERS, "x-amas-lease": this.job.lease };
+    return this.transport
+      .call("POST", `/work/${call}`, { ...this.#optionsFor({}), body, headers })
+      .catch((error) => this.#throw(error, subject));
   }
 
   async sendAlone(call: string, body: string): Promise<Json> {

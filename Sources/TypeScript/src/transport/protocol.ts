@@ -1,5 +1,6 @@
 /** The documents of the worker protocol, as far as the package reads them. */
 
+import type { FileReference } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 
 export interface Job {
@@ -16,6 +17,7 @@ export interface Job {
   created_by: string;
   parameters: Record<string, Json>;
   inputs: Record<string, Json>;
+  files?: FileReference[];
   idempotency_key: string;
   prompt: string;
   model: string;
@@ -41,6 +43,7 @@ export interface TurnStart {
   turn: number;
   sender: string;
   message: Json;
+  files?: FileReference[];
   state: Json;
   history_length: number;
   unfinished_turns: {
@@ -48,6 +51,7 @@ export interface TurnStart {
     status: string;
     sender: string;
     message: Json;
+    files?: FileReference[];
     checkpoints: { name: string; value: Json }[];
     omitted_checkpoints: number;
   }[];

@@ -4,6 +4,7 @@ import { inspect } from "node:util";
 import { isNativeError } from "node:util/types";
 import { NonRetryableError } from "../errors.ts";
 import type { ErrorClasses } from "./error-classes.ts";
+import type { FileSource } from "./file.ts";
 import { type Json, stringify } from "./json.ts";
 import { clean } from "./text.ts";
 import { fromTyped, toTyped } from "./typed.ts";
@@ -91,18 +92,19 @@ export function toStored(error: unknown, classes: ErrorClasses, bytes = ERROR_BY
   return stored;
 }
 
-export function fromStored(stored: StoredError, classes: ErrorClasses): unknown {
-  if (!stored.restoredAs) return stored.thrown === undefined ? stored.message : fromTyped(stored.thrown);
+export function fromStored(stored: StoredError, classes: ErrorClasses, files: FileSource): unknown {
+  if (!stored.restoredAs) return stored.thrown === undefined ? stored.message : fromTyped(stored.thrown, files);
   const prototype = classes.prototypeOf(stored.restoredAs, stored.properties.name);
-  const error = new Error(stored.message, stored.cause && { cause: fromStored(stored.cause, classes) });
+  const error = new Error(stored.message, stored.cause && { cause: fromStored(stored.cause, classes, files) });
   error.stack = stored.stack;
   const define = (key: PropertyKey, value: unknown, enumerable: boolean): void =>
     void Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
-  const members = stored.members?.map((member) => fromStored(member, classes));
+  const members = stored.members?.map((member) => fromStored(member, classes, files));
   if (members) define("errors", members, true);
-  for (const [name, value] of Object.entries(stored.properties)) define(name, fromTyped(value), true);
-  for (const [name, value] of Object.entries(stored.hidden ?? {})) define(name, fromTyped(value), false);
-  for (const [name, value] of Object.entries(stored.symbols ?? {})) define(Symbol.for(name), fromTyped(value), false);
+  for (const [name, value] of Object.entries(stored.properties)) define(name, fromTyped(value, files), true);
+  for (const [name, value] of Object.entries(stored.hidden ?? {})) define(name, fromTyped(value, files), false);
+  for (const [name, value] of Object.entries(stored.symbols ?? {}))
+    define(Symbol.for(name), fromTyped(value, files), false);
   for (const name of stored.headers ?? []) Reflect.set(error, name, new Headers(Reflect.get(error, name)));
   for (const name of stored.omitted ?? []) {
     const get = (): never => {

@@ -1,3 +1,4 @@
+import type { File } from "./file.ts";
 import type { Json } from "./json.ts";
 
 /** A task as the client and `ctx.join` return it. */
@@ -8,6 +9,8 @@ export interface Task<Data = Json> {
   data: Data;
   /** Why the task has failed, or null. */
   error: string | null;
+  /** The files that it was submitted with. A turn has none, because its message is private. */
+  files: File[];
   /** The API's whole document, with fields such as `cost_usd`. */
   document: Json;
 }
@@ -28,12 +31,14 @@ export interface TaskFields {
   secret?: string;
 }
 
+/** Takes a document from `withFiles`. */
 export function taskOf(document: Json): Task {
   return {
     id: document.task_id,
     status: document.status,
     data: document.result?.data ?? null,
     error: document.error_details?.message ?? null,
+    files: document.files ?? [],
     document,
   };
 }

@@ -2,6 +2,7 @@
 
 import { isDate, isMap, isSet, isUint8Array } from "node:util/types";
 import { NonRetryableError } from "../errors.ts";
+import { File, type FileSource, isReference } from "./file.ts";
 import { type Json, unstorable } from "./json.ts";
 
 const TAG = "$type";
@@ -29,16 +30,22 @@ export function toTyped(value: unknown, subject: string): Json {
 }
 
 /** The result shares no object with its argument. */
-export function fromTyped(stored: Json): Json {
+export function fromTyped(stored: Json, files: FileSource): Json {
   if (stored === null || typeof stored !== "object") return stored;
-  if (Array.isArray(stored)) return stored.map(fromTyped);
+  if (Array.isArray(stored)) return stored.map((item) => fromTyped(item, files));
+  if (isReference(stored)) return new File(stored, files);
   if (!(TAG in stored)) {
-    return Object.fromEntries(Object.entries(stored).map(([name, member]) => [name, fromTyped(member)]));
+    return Object.fromEntries(Object.entries(stored).map(([name, member]) => [name, fromTyped(member, files)]));
   }
   if (!Object.hasOwn(restorers, stored[TAG])) {
     throw new NonRetryableError(`a stored value has the type ${stored[TAG]}, which TypeScript cannot restore`);
   }
-  return restorers[stored[TAG]]?.(fromTyped(stored.value));
+  return restorers[stored[TAG]]?.(fromTyped(stored.value, files));
+}
+
+/** Another stored form of a plain object from `toTyped`, for one whose members would be mistaken for a marker. */
+export function escaped(stored: object): Json {
+  return { [TAG]: "pairs", value: Object.entries(stored) };
 }
 
 function tagged(type: string, value: unknown): Json {
@@ -68,6 +75,7 @@ function convert(value: unknown): Json {
 
 function convertObject(value: object): Json {
   if (Array.isArray(value)) return convertArray(value);
+  if (value instanceof File) return { ...value };
   const prototype = Object.getPrototypeOf(value);
   if (prototype === null || Object.getPrototypeOf(prototype) === null) {
     const members = Object.entries(value).filter(([, member]) => member !== undefined);

@@ -6,7 +6,6 @@ import type { Attempt, Ending } from "../replay/attempt.ts";
 import { brand } from "../values/brands.ts";
 import { causesOf, isError, leavesOf } from "../values/stored-errors.ts";
 import { clean } from "../values/text.ts";
-import type { Turn } from "./conversation.ts";
 
 const MESSAGE_BYTES = 4_000;
 const TRACEBACK_BYTES = 16_000;
@@ -35,12 +34,13 @@ export class Result<Data = unknown> {
 
 brand({ Result });
 
-export function completionOf(attempt: Attempt, ending: Ending, turn: Turn | undefined): object {
+/** `conversation` is the change of a turn that has a result. */
+export function completionOf(attempt: Attempt, ending: Ending, conversation: object | undefined): object {
   switch (ending.kind) {
     case "result": {
       const { data, report } = ending.value instanceof Result ? ending.value : new Result(ending.value);
       const replay = attempt.backtest && { ...attempt.backtest.report(true), outcome: "matches" };
-      return { ...report, result: data ?? null, conversation: turn?.change(), replay };
+      return { ...report, result: data ?? null, conversation, replay };
     }
     case "failure":
       return attempt.lease.job.dry_replay ? failedReplay(attempt, ending.error) : failure(attempt, ending.error);

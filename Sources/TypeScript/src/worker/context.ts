@@ -12,6 +12,8 @@ import type { Operation } from "../replay/operation.ts";
 import { RECORDED_AS, Step, type StepOptions, type ToolStepOptions } from "../replay/steps.ts";
 import { noteCancellation } from "../replay/triggers.ts";
 import type { WaitOptions } from "../replay/waits.ts";
+import { type FileContent, type FileOptions, uploadOf } from "../transport/file-inputs.ts";
+import type { File } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 import type { Task } from "../values/task.ts";
 import { clean } from "../values/text.ts";
@@ -99,6 +101,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
 
   /** The cluster's OpenAI-compatible API. */
   get baseUrl(): string {
+    this.#place.models.isInUse = true;
     return this.#place.models.baseUrl;
   }
 
@@ -277,6 +280,19 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
       await sleep(Math.min(left, CANCELLATION_CHECK_SECONDS) * 1_000);
       this.signal.throwIfAborted();
     }
+  }
+
+  /**
+   * Stores a file for this task or its conversation. Equal arguments return an equal file, also in a replay. Inside a
+   * checkpoint, a replay does not send the bytes again.
+   *
+   * @param content Bytes, text, a `Blob`, or `{ path }` for a local file.
+   * @param options The file's `name`, and optionally its `mediaType`.
+   */
+  async createFile(content: FileContent, options: FileOptions = {}): Promise<File> {
+    operations.checkOptions("ctx.createFile", options, ["name", "mediaType"]);
+    this.signal.throwIfAborted();
+    return this.#attempt.files.create(uploadOf(content, options));
   }
 
   /** The bytes of an `upload:ID` in the task's target or parameters. The default is the target. */

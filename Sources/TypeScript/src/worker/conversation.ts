@@ -3,8 +3,11 @@
 import { NonRetryableError } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
 import type { TurnStart } from "../transport/protocol.ts";
+import { type File, withFiles } from "../values/file.ts";
+import { isMovedItem, restoreItems } from "../values/history-items.ts";
 import { type Json, RawJson, stringify } from "../values/json.ts";
-import { fromTyped, toTyped } from "../values/typed.ts";
+import { escaped, fromTyped, toTyped } from "../values/typed.ts";
+import { moveLargestItems, moveMedia } from "./history-files.ts";
 
 const PAGE_ITEMS = 1_000;
 const REMEDY = "because a replay skips its function. Return the value, and make the change after the checkpoint.";
@@ -15,6 +18,8 @@ export interface UnfinishedTurn {
   status: string;
   sender: string;
   message: Json;
+  /** The files of its message. */
+  files: File[];
   /** The JSON of the values that it has stored, by name. */
   checkpoints: Record<string, Json>;
   /** How many further values were too large or too many to keep. */
@@ -34,11 +39,11 @@ export class Turn {
   #uses = 0;
 
   constructor(attempt: Attempt, start: TurnStart, isInCheckpoint: () => boolean) {
-    this.start = start;
+    this.start = withFiles(start, attempt.files);
     this.history = new ConversationHistory(attempt, start.history_length, () => this.#checkWritable("ctx.history"));
     this.#attempt = attempt;
     this.#isInCheckpoint = isInCheckpoint;
-    this.#state = fromTyped(start.state ?? {});
+    this.#state = fromTyped(start.state ?? {}, attempt.files);
     this.#firstState = encodeState(this.#state);
   }
 
@@ -58,7 +63,8 @@ export class Turn {
     return this.start.unfinished_turns.map(({ task_id, checkpoints, omitted_checkpoints, ...turn }) => {
       const own = checkpoints.filter(({ name }) => !name.startsWith("(attachment) "));
       const values = Object.fromEntries(own.map(({ name, value }) => [name, value]));
-      return { ...turn, taskId: task_id, checkpoints: values, omittedCheckpoints: omitted_checkpoints };
+      const files = (turn.files ?? []) as File[];
+      return { ...turn, taskId: task_id, files, checkpoints: values, omittedCheckpoints: omitted_checkpoints };
     });
   }
 
@@ -80,16 +86,17 @@ export class Turn {
     }
   }
 
-  /** The field `conversation` of the completion. */
-  change(): object {
-    const state = encodeState(this.#state);
-    return { ...this.history.change(), state: state === this.#firstState ? undefined : new RawJson(state) };
+  /** The field `conversation` of the completion. Only an agent that uses the gateway can send placeholders to a model. */
+  async change(usesGateway: boolean): Promise<object> {
+    const encoded = encodeState(this.#state);
+    const state = encoded === this.#firstState ? undefined : new RawJson(encoded);
+    return { ...(await this.history.change(Buffer.byteLength(state?.text ?? ""), usesGateway)), state };
   }
 
   /** Checkpoints get copies, so their changes are known to be theirs, even while other branches run. */
   #watchedCopy(): Record<string, Json> {
     const text = encodeState(this.#state);
-    const copy = this.#copies.get(text) ?? fromTyped(toTyped(this.#state, "ctx.state"));
+    const copy = this.#copies.get(text) ?? fromTyped(toTyped(this.#state, "ctx.state"), this.#attempt.files);
     this.#copies.set(text, copy);
     return copy;
   }
@@ -113,6 +120,10 @@ export class Turn {
 
 function encodeState(state: unknown): string {
   return stringify(toTyped(state, "ctx.state"));
+}
+
+function encodeItems(items: Iterable<unknown>): Json[] {
+  return toTyped([...items], "an item of ctx.history").map((item: Json) => (isMovedItem(item) ? escaped(item) : item));
 }
 
 /** A conversation's items, oldest first. Reading downloads only what it needs, and returns copies. */
@@ -144,12 +155,12 @@ export class ConversationHistory<Item = Json> {
 
   extend(items: Iterable<Item>): void {
     this.#checkWritable();
-    this.#added = this.#added.concat(toTyped([...items], "an item of ctx.history"));
+    this.#added = this.#added.concat(encodeItems(items));
   }
 
   replace(items: Iterable<Item>): void {
     this.#checkWritable();
-    this.#added = toTyped([...items], "an item of ctx.history");
+    this.#added = encodeItems(items);
     this.#storedLength = 0;
     this.#isReplaced = true;
   }
@@ -162,7 +173,7 @@ export class ConversationHistory<Item = Json> {
   async pop(): Promise<Item | undefined> {
     this.#checkWritable();
     if (this.#added.length === 0) this.replace(await this.slice());
-    return fromTyped(this.#added.pop());
+    return fromTyped(this.#added.pop(), this.#attempt.files);
   }
 
   last(count: number): Promise<Item[]> {
@@ -172,14 +183,16 @@ export class ConversationHistory<Item = Json> {
   /** As for an array, a negative index counts from the end. */
   async slice(start = 0, end = this.length): Promise<Item[]> {
     const indexOf = (given: number): number => (given < 0 ? Math.max(this.length + given, 0) : given);
+    const first = indexOf(start);
     const storedEnd = Math.min(indexOf(end), this.#storedLength);
-    const added = this.#added.slice(Math.max(indexOf(start) - this.#storedLength, 0), indexOf(end) - storedEnd);
-    const items: Json[] = [];
-    for (let index = indexOf(start); index < storedEnd; index++) {
+    const added = this.#added.slice(Math.max(first - this.#storedLength, 0), indexOf(end) - storedEnd);
+    let items: Json[] = [];
+    for (let index = first; index < storedEnd; index++) {
       if (!this.#stored.has(index)) await this.#download(index, Math.min(storedEnd - index, PAGE_ITEMS));
       items.push(this.#stored.get(index));
     }
-    return fromTyped([...items, ...added]);
+    if (items.some(isMovedItem)) items = await this.#restore(items, first);
+    return fromTyped([...items, ...added], this.#attempt.files);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Item> {
@@ -194,8 +207,19 @@ export class ConversationHistory<Item = Json> {
   }
 
   /** @internal */
-  change(): object {
-    return { append: this.#added, replace: this.#isReplaced };
+  async change(stateBytes: number, movesMedia: boolean): Promise<object> {
+    const { files } = this.#attempt;
+    const items = this.#added;
+    const replace = this.#isReplaced;
+    if (!files.areAvailable) return { append: items, replace };
+    if (movesMedia) await moveMedia(items, files);
+    return { append: await moveLargestItems(items, stateBytes, files), replace };
+  }
+
+  async #restore(items: Json[], start: number): Promise<Json[]> {
+    const restored = await this.#attempt.request(() => restoreItems(items, this.#attempt.files));
+    this.#remember(restored, start);
+    return restored;
   }
 
   async #download(start: number, limit: number): Promise<void> {

@@ -6,6 +6,7 @@ import type { Branch } from "../replay/tree.ts";
 import type { Json } from "../values/json.ts";
 import { digestOfValue } from "../values/text.ts";
 import type { Context } from "./context.ts";
+import { toModelOutput } from "./file-parts.ts";
 import { checkOptions } from "./operations.ts";
 import { branchOf } from "./place.ts";
 import { approvalStatus, type ToolApproval, type ToolCall } from "./tool-approvals.ts";
@@ -30,7 +31,10 @@ export interface DurableToolsOptions<Name = string> {
 /** How often each branch has requested each approval. */
 const approvalCounts = new WeakMap<Branch, Map<string, number>>();
 
-/** Returns the tools with each call as a checkpoint. The agent needs `replayModelCalls`. */
+/**
+ * Returns the tools with each call as a checkpoint. The model gets the files in a tool's result. The agent needs
+ * `replayModelCalls`.
+ */
 export function durableTools<Tools extends Record<string, object>>(
   ctx: Context,
   tools: Tools,
@@ -106,6 +110,7 @@ export function durableTools<Tools extends Record<string, object>>(
     const durable = {
       ...tool,
       needsApproval: undefined,
+      toModelOutput: tool.toModelOutput ?? toModelOutput,
       execute: (input: unknown, details: unknown) => execute({ name, tool, input, details }),
       onInputAvailable(details: Json): unknown {
         const { uncalledTools } = branchOf(ctx.place);

@@ -8,6 +8,7 @@ import { signalOf } from "../replay/contests.ts";
 import { type Branch, type Level, tick } from "../replay/tree.ts";
 import { noteCancellation } from "../replay/triggers.ts";
 import { digest } from "../values/text.ts";
+import { withToolFiles } from "./file-parts.ts";
 import { ResponseItems } from "./response-items.ts";
 
 const HOLD_MILLISECONDS = 5;
@@ -24,6 +25,8 @@ interface Sent {
 export class ModelCalls {
   /** It stays the same during the attempt, whichever node serves a call. */
   readonly baseUrl: string;
+  /** Whether the agent has read `ctx.baseUrl`. */
+  isInUse = false;
   readonly #attempt: Attempt;
   /** Equal requests of one branch, in order. */
   readonly #sent = new Map<string, Sent[]>();
@@ -66,7 +69,7 @@ export class ModelCalls {
     branch.openRequests++;
     try {
       const path = `/v1/${request.url.slice(base.length)}`;
-      const body = this.#items.inlined(path, new Uint8Array(await request.arrayBuffer()));
+      const body = withToolFiles(path, this.#items.inlined(path, new Uint8Array(await request.arrayBuffer())));
       noteReportedTools(branch, Buffer.from(body.buffer, body.byteOffset, body.length));
       const headers = Object.fromEntries(request.headers);
       headers.authorization ??= `Bearer ${attempt.lease.job.lease}`;

@@ -6,9 +6,11 @@ import type { Attempt } from "../replay/attempt.ts";
 import { Command } from "../replay/commands.ts";
 import { type Key, labelOf } from "../replay/names.ts";
 import { type Conditions, Wait, type WaitOptions } from "../replay/waits.ts";
+import { checkFiles, type FileInput, isBlob, isUpload, storeFiles, type Upload } from "../transport/file-inputs.ts";
+import type { File } from "../values/file.ts";
 import { type Json, parse, snakeCased, stringify } from "../values/json.ts";
 import { type Task, type TaskFields, taskOf } from "../values/task.ts";
-import { digestOfValue } from "../values/text.ts";
+import { digest, digestOfValue } from "../values/text.ts";
 
 /** Seconds, or a point in time. */
 export type When = number | Date;
@@ -41,6 +43,8 @@ export interface Approval {
 }
 
 export interface SpawnOptions extends TaskFields {
+  /** The child's `ctx.files`. A path identifies the child in a replay, which does not read that file again. */
+  files?: Iterable<FileInput>;
   /** A detached child is not cancelled with its parent. */
   detached?: boolean;
   /** Identifies the child in a replay, in place of its parameters and fields. */
@@ -48,6 +52,8 @@ export interface SpawnOptions extends TaskFields {
 }
 
 export interface ReportOptions extends TaskFields {
+  /** The new turn's `ctx.files`, as for `ctx.spawn`. */
+  files?: Iterable<FileInput>;
   public?: boolean;
   key?: Key;
 }
@@ -110,22 +116,49 @@ export function join(attempt: Attempt, given: readonly string[]): Wait {
 }
 
 export function spawn(attempt: Attempt, taskType: string, parameters: object, options: SpawnOptions): Command {
-  const { key, detached = false, title = taskType, ...fields } = options;
+  const { key, files, detached = false, title = taskType, ...fields } = options;
   const request = { task: { title, task_type: taskType, parameters, ...snakeCased(fields) }, detached };
-  return identified(attempt, `(spawn) ${labelOf(taskType)}`, "spawn", request, key);
+  return identified(attempt, `(spawn) ${labelOf(taskType)}`, "spawn", request, { key, files });
 }
 
-export function sendToConversation(attempt: Attempt, value: unknown, { key, ...fields }: ReportOptions): Command {
-  return identified(attempt, "(send)", "send", { message: { ...snakeCased(fields), value: value ?? null } }, key);
+export function sendToConversation(attempt: Attempt, value: unknown, options: ReportOptions): Command {
+  const { key, files, ...fields } = options;
+  const request = { message: { ...snakeCased(fields), value: value ?? null } };
+  return identified(attempt, "(send)", "send", request, { key, files });
 }
 
 export function cancel(attempt: Attempt, child: string): Command {
   return new Command(attempt, `(cancel) ${labelOf(child)}`, "checkpoint", { value: null, cancel_child: child });
 }
 
-function identified(attempt: Attempt, label: string, route: string, request: object, key: Key | undefined): Command {
+function identified(
+  attempt: Attempt,
+  label: string,
+  route: "spawn" | "send",
+  given: object,
+  { key, files: inputs }: Pick<SpawnOptions, "key" | "files">,
+): Command {
+  const files = checkFiles(inputs);
+  if (files.length > 0) attempt.files.checkAvailable();
+  const member = route === "spawn" ? "task" : "message";
+  const including = (request: Json, list: unknown): object => ({
+    ...request,
+    [member]: { ...request[member], files: list },
+  });
+  const described = files.map((file) => (isUpload(file) ? identityOf(file) : file));
+  const request = files.length > 0 ? including(given, described) : given;
   const content = key === undefined ? ` ${digestOfValue(request, `"${label}"`)}` : "";
-  return new Command(attempt, label + content, route, request, key);
+  const command = new Command(attempt, label + content, route, request, key);
+  if (!files.some(isUpload)) return command;
+  const create = (upload: Upload): Promise<File> => attempt.files.create(upload);
+  command.upload = async (fields): Promise<object> => including(fields, await storeFiles(files, create));
+  return command;
+}
+
+/** What is known of a new file without reading it. */
+function identityOf({ name, mediaType, data }: Upload): object {
+  if (isBlob(data)) return { name, mediaType, size: data.size };
+  return { name, mediaType, ...("path" in data ? data : { digest: digest(data) }) };
 }
 
 function timeoutOf(when: When | null | undefined): Conditions {

@@ -12,6 +12,7 @@ import { Lease } from "../transport/lease.ts";
 import type { Job } from "../transport/protocol.ts";
 import type { Transport } from "../transport/transport.ts";
 import { type ErrorClass, ErrorClasses } from "../values/error-classes.ts";
+import { withFiles } from "../values/file.ts";
 import { digest } from "../values/text.ts";
 import { completionOf, decisiveOf, tracebackOf } from "./completion.ts";
 import { enter } from "./context.ts";
@@ -128,6 +129,8 @@ export class Runner {
       const { parameters, inputs } = await lease.read("job", {});
       lease.job = { ...lease.job, parameters, inputs };
     }
+    const { parameters, inputs, files } = lease.job;
+    lease.job = { ...lease.job, ...withFiles({ parameters, inputs, files }, attempt.files) };
     if (lease.job.has_checkpoints) await attempt.history.load();
     const { conversation } = lease.job;
     const start = conversation && (conversation.start ?? (await lease.read("conversation", {})));
@@ -186,7 +189,9 @@ export class Runner {
     attempt.stream.release();
     const lines = await place?.journal.finish();
     try {
-      await lease.write("complete", { ...completionOf(attempt, ending, place?.turn), lines }, `the ${ending.kind}`);
+      const usesGateway = Boolean(lease.job.replay_model_calls || place?.models.isInUse);
+      const change = ending.kind === "result" && place?.turn ? await place.turn.change(usesGateway) : undefined;
+      await lease.write("complete", { ...completionOf(attempt, ending, change), lines }, `the ${ending.kind}`);
     } catch (error) {
       if (ending.kind === "failure" || !(error instanceof NonRetryableError)) throw error;
       return this.#report(attempt, { kind: "failure", error }, place);

@@ -1,5 +1,6 @@
 import { NonRetryableError } from "../errors.ts";
 import type { Job } from "../transport/protocol.ts";
+import type { File } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 import type { ConversationHistory, Turn, UnfinishedTurn } from "./conversation.ts";
 
@@ -19,6 +20,8 @@ export class TaskContext<Parameters> {
   readonly parameters: Parameters;
   /** The results of the steps and tasks that this step needs. */
   readonly inputs: Record<string, Json>;
+  /** The files that the task was submitted with, or those of the turn's message. */
+  readonly files: readonly File[];
   readonly prompt: string;
   readonly model: string;
   readonly deadline: string | null;
@@ -42,6 +45,8 @@ export class TaskContext<Parameters> {
     this.createdBy = job.created_by;
     this.parameters = job.parameters as Parameters;
     this.inputs = job.inputs;
+    // The runner has decoded the references.
+    this.files = ((turn ? turn.start.files : job.files) ?? []) as File[];
     this.prompt = job.prompt;
     this.model = job.model;
     this.deadline = job.deadline;
