@@ -12,6 +12,7 @@ declare global {
   const ctx: Context, worker: amas.Worker, client: amas.Client, task: amas.Task;
   const Cancelled: typeof amas.Cancelled, Rejected: typeof amas.Rejected, Transcript: typeof amas.Transcript;
   const durableTools: typeof amas.durableTools, streamReply: typeof amas.streamReply;
+  const userMessage: typeof amas.userMessage;
   const Environment: typeof testing.Environment;
 
   // The application.
@@ -23,6 +24,8 @@ declare global {
   const issueTicket: Helper, pay: Helper, releaseFlight: Helper, reply: Helper, ship: Helper, show: Helper;
   const cancelOrder: Helper, sendMail: Helper, summarise: Helper, total: Helper, transfer: Helper;
   const findOrder: Helper & Tool, refund: Helper & Tool;
+  const drawChart: Tool;
+  function render(text: string): Uint8Array;
   function askModel(message: unknown): AsyncIterable<string>;
 
   // The packages openai and ai, which the tests do not install.

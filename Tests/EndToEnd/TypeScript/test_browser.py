@@ -118,6 +118,33 @@ def test_a_message_fails_over_and_is_sent_once(visitor):
     assert (statuses, len(visitor.run("chat.turns()"))) == ([201], 1)
 
 
+PHOTO = "new File([Uint8Array.of(255, 216, 255), new Uint8Array(3e6)], 'bag é.jpg')"
+PAGE = "new File(['<script>'], '<b>.html', { type: 'text/html' })"
+
+
+def test_a_message_and_its_reply_have_files(visitor):
+    def downloads(files):
+        blobs = f"Promise.all({files}.map((file) => chat.download(id, file)))"
+        return visitor.run(f"{blobs}.then((blobs) => blobs.map((blob) => [blob.type, blob.size]))")
+
+    visitor.load(token=visitor.chat.token(file_megabytes=4))
+    visitor.run(f"chat.send('', {{ files: [{PHOTO}, {PAGE}] }}).then(follow)")
+    visitor.sees("completed", "")
+    assert visitor.run("reply.files.map((file) => file.name)") == ["copy of bag é.jpg", "copy of <b>.html"]
+    visitor.run("chat.turns().then(([turn]) => { window.turn = turn; })")
+    assert visitor.run("turn.files.map((file) => file.mediaType)") == ["image/jpeg", "text/html"]
+    expected = [["image/jpeg", 3_000_003], ["application/octet-stream", 8]]
+    assert downloads("reply.files") == downloads("turn.files") == expected
+    assert visitor.run("reply.data[1].read().then((bytes) => new TextDecoder().decode(bytes))") == "<script>"
+
+
+@pytest.mark.parametrize(("megabytes", "status"), [(0, 403), (1, 413)])
+def test_an_upload_beyond_the_token_is_an_error(visitor, megabytes, status):
+    visitor.load(token=visitor.chat.token(file_megabytes=megabytes))
+    assert visitor.run(f"chat.send('', {{ files: [{PHOTO}] }}).catch((error) => error.status)") == status
+    assert visitor.run("chat.turns()") == []
+
+
 def test_a_silent_endpoint_times_out(visitor):
     visitor.page.clock.install()
     held = []

@@ -1,4 +1,4 @@
-"""Runs the client's node:test file against a real node, and the manual's example of amas/testing."""
+"""Runs the node:test files of the client and of files against a real node, and the manual's example of amas/testing."""
 
 import re
 import subprocess
@@ -11,6 +11,11 @@ from harness import PROJECT, execute, typescript
 @pytest.mark.parametrize("oldest", [False, True], ids=["newest", "oldest"])
 def test_client(dev_node, oldest):
     node, program = typescript.command(Path(__file__).with_name("programs") / "client.ts", oldest=oldest)
+    subprocess.run([node, "--test-reporter=spec", program], env=dev_node.environment, timeout=300, check=True)
+
+
+def test_files(dev_node):
+    node, program = typescript.command(Path(__file__).with_name("programs") / "files.ts")
     subprocess.run([node, "--test-reporter=spec", program], env=dev_node.environment, timeout=300, check=True)
 
 

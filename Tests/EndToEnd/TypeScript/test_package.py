@@ -183,6 +183,28 @@ def test_a_minified_second_copy_shares_the_errors_and_the_context(project):
     assert execute(typescript.NODE, project / "copies.mjs", timeout=TIMEOUT).strip() == "attempt 1"
 
 
+FILE_OF_A_SECOND_COPY = """
+import { File } from "amas";
+import { Environment } from "amas/testing";
+import * as other from "./other.mjs";
+
+const foreign = await new other.Environment().createFile(new Blob(["text"]));
+const env = new Environment().add("copies", async (ctx) => {
+  const kept = await ctx.step("keep", () => foreign);
+  return [foreign instanceof File, kept instanceof other.File, kept.url === foreign.url];
+});
+console.log(String(await (await env.submit("copies")).result()));
+"""
+
+
+def test_a_minified_second_copy_shares_its_files(project):
+    (project / "other.ts").write_text('export * from "amas"; export { Environment } from "amas/testing";')
+    options = ["--bundle", "--minify", "--platform=node", "--format=esm", "--outfile=other.mjs"]
+    execute(typescript.ESBUILD, "other.ts", *options, cwd=project)
+    (project / "copies.mjs").write_text(FILE_OF_A_SECOND_COPY)
+    assert execute(typescript.NODE, project / "copies.mjs", timeout=TIMEOUT).strip() == "true,true,true"
+
+
 EDGE_FUNCTION = """
 import { Client } from "amas/client";
 

@@ -255,7 +255,7 @@ export class Client {
    * Stores a file for the parameters of a task, or for a message to one. It expires after 24 hours unless a task names
    * it. The option `files` needs no such call.
    *
-   * @param content Bytes, text, a `Blob`, or `{ path }` for a local file.
+   * @param content Bytes, a `Blob`, or the path of a local file.
    * @param options The file's `name`, and optionally its `mediaType`.
    */
   async createFile(content: FileContent, options: FileOptions & { signal?: AbortSignal } = {}): Promise<File> {

@@ -89,7 +89,7 @@ export class Environment {
   /**
    * Stores a file for parameters or a message, as `client.createFile` does.
    *
-   * @param content Bytes, text, a `Blob`, or `{ path }` for a local file.
+   * @param content Bytes, a `Blob`, or the path of a local file.
    * @param options The file's `name`, and optionally its `mediaType`.
    */
   async createFile(content: FileContent, options: FileOptions = {}): Promise<File> {

@@ -24,13 +24,21 @@ const FILE_MEMBER = /("(?:url|image_url|file_url|file_data|data)":\s*")(data:[^"
 const TYPES_BY_EXTENSION = new Map(
   Object.entries({
     ".csv": "text/csv",
+    ".docx": "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
+    ".heic": "image/heic",
+    ".heif": "image/heif",
+    ".htm": "text/html",
     ".html": "text/html",
     ".json": "application/json",
+    ".log": "text/plain",
     ".md": "text/markdown",
     ".mp3": "audio/mpeg",
+    ".mp4": "video/mp4",
     ".svg": "image/svg+xml",
     ".txt": "text/plain",
     ".wav": "audio/wav",
+    ".xlsx": "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+    ".xml": "application/xml",
     ".zip": "application/zip",
   }),
 );

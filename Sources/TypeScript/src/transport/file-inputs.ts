@@ -3,8 +3,8 @@
 import { type FileReference, isFileId, isReference } from "../values/file.ts";
 import { cleanName, specificType, UNKNOWN_TYPE } from "../values/file-names.ts";
 
-/** The content of a new file. A string is its text, and `{ path }` a local file. */
-export type FileContent = Uint8Array | ArrayBuffer | Blob | string | { path: string };
+/** The content of a new file. A string is a local path. */
+export type FileContent = Uint8Array | ArrayBuffer | Blob | string;
 
 export interface FileOptions {
   /** It is required unless the content is a path or a `Blob`. */
@@ -13,11 +13,9 @@ export interface FileOptions {
   mediaType?: string;
 }
 
-export interface NewFile extends FileOptions {
-  data: FileContent;
-}
+export type NewFile = FileOptions & ({ data: Exclude<FileContent, string> } | { path: string });
 
-/** An element of `files`: a `File`, a local path, an `upload:ID`, a `Blob` or a web `File`, or `{ name, data }`. */
+/** A `File`, a local path, an `upload:ID`, a `Blob` or a web `File`, `{ name, data }`, or `{ name, path }`. */
 export type FileInput = FileReference | string | Blob | NewFile;
 
 /** A checked `NewFile`. */
@@ -46,11 +44,14 @@ export function checkFiles(files: Iterable<FileInput> | undefined): (StoredFile 
 }
 
 function checkFile(file: FileInput): StoredFile | Upload {
-  if (typeof file === "string") return file.startsWith("upload:") || isFileId(file) ? file : uploadOf({ path: file });
+  if (typeof file === "string") return file.startsWith("upload:") || isFileId(file) ? file : uploadOf(file);
   if (isReference(file)) return file;
   if (isBlob(file)) return uploadOf(file);
-  if (file?.data !== undefined) return uploadOf(file.data, file);
-  throw new TypeError("an element of files must be a File, a path, an upload:ID, a Blob or { name, data }");
+  const { data, path }: { data?: unknown; path?: unknown } = { ...file };
+  // Text in `data` may be untrusted, so it never names a local file.
+  if (data && typeof data !== "string") return uploadOf(data as FileContent, file);
+  if (typeof path === "string") return uploadOf(path, file);
+  throw new TypeError("an element of files must be a File, a path, an upload:ID, a Blob, or { name, data } with bytes");
 }
 
 export function isUpload(file: StoredFile | Upload): file is Upload {
@@ -60,21 +61,21 @@ export function isUpload(file: StoredFile | Upload): file is Upload {
 export function uploadOf(content: FileContent, options: FileOptions = {}): Upload {
   const data = dataOf(content);
   const own: FileOptions = isBlob(data) ? { name: (data as File).name ?? "", mediaType: data.type } : {};
-  const name = options.name ?? ("path" in data && !isBlob(data) ? data.path : own.name);
+  const name = options.name ?? (typeof content === "string" ? content : own.name);
   if (typeof name !== "string") throw new TypeError('a new file needs a name, such as { name: "claim.pdf" }');
   // The name becomes part of a URL, whose length is limited.
   return { name: cleanName(name), mediaType: specificType(options.mediaType ?? own.mediaType), data };
 }
 
 function dataOf(content: FileContent): Upload["data"] {
-  if (typeof content === "string") return new TextEncoder().encode(content);
+  if (typeof content === "string") return { path: content };
   if (isBlob(content)) return content;
   // The caller may change its bytes before they are sent, or between two tries.
-  if (ArrayBuffer.isView(content))
+  if (ArrayBuffer.isView(content)) {
     return new Uint8Array(content.buffer, content.byteOffset, content.byteLength).slice();
+  }
   if (content instanceof ArrayBuffer) return new Uint8Array(content.slice(0));
-  if (typeof content?.path === "string") return { path: content.path };
-  throw new TypeError("the content of a file must be bytes, text, a Blob or { path }");
+  throw new TypeError("the content of a file must be bytes, a Blob or a path");
 }
 
 /** It also recognises the `Blob` of another frame or of a library. */

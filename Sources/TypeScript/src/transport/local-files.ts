@@ -22,10 +22,11 @@ export function readPath(path: string, load: Loader): Promise<Uint8Array> {
 }
 
 async function saveFile(file: FileReference, path: string, open: Opener, load: Loader): Promise<string> {
-  const { rename, rm, stat, writeFile } = fileSystem(load, "write a file; use read()");
+  const { mkdir, rename, rm, stat, writeFile } = fileSystem(load, "write a file; use read()");
   const { createHash, randomUUID } = load<typeof hashes>("node:crypto");
   const { dirname, join } = load<typeof paths>("node:path");
-  const isDirectory = /[/\\]$/.test(path) || (await stat(path).catch(() => undefined))?.isDirectory();
+  if (path.endsWith("/")) await mkdir(path, { recursive: true });
+  const isDirectory = (await stat(path).catch(() => undefined))?.isDirectory();
   const partial = join(isDirectory ? path : dirname(path), `.amas-${randomUUID()}.partial`);
   async function* checked(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const hash = createHash("sha256");

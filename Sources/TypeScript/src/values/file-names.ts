@@ -5,15 +5,18 @@ export const UNKNOWN_TYPE = "application/octet-stream";
 const NAME_BYTES = 255;
 const EXTENSION = /(?<=.)\.[^.]{1,16}$/;
 const HIDDEN_CHARACTERS = /[\p{Cc}\p{Bidi_Control}]/gu;
-const SIGNATURE_BYTES = 12;
+const SIGNATURE_BYTES = 64;
+/** HTTP clients send these when their user has named no type. */
+const GENERIC_TYPES = [UNKNOWN_TYPE, "application/x-www-form-urlencoded", "binary/octet-stream"];
 
 /** The first bytes of the types that models read, as Latin-1. */
 const SIGNATURES: Record<string, (start: string) => boolean> = {
   "image/png": (start) => start.startsWith("\x89PNG\r\n\x1a\n"),
   "image/jpeg": (start) => start.startsWith("\xff\xd8\xff"),
   "image/gif": (start) => start.startsWith("GIF87a") || start.startsWith("GIF89a"),
-  "image/webp": (start) => start.startsWith("RIFF") && start.endsWith("WEBP"),
-  "application/pdf": (start) => start.startsWith("%PDF-"),
+  "image/webp": (start) => start.startsWith("RIFF") && start.slice(8).startsWith("WEBP"),
+  // Some generators write a byte order mark or white space first.
+  "application/pdf": (start) => /^[\xef\xbb\xbf \t\r\n]*%PDF-/.test(start),
 };
 
 /** Keeps the part after the last separator, without invisible characters, and cuts it before its extension. */
@@ -23,7 +26,7 @@ export function cleanName(name: string, bytes = NAME_BYTES): string {
   const encoder = new TextEncoder();
   const { read } = encoder.encodeInto(stem, new Uint8Array(bytes - encoder.encode(extension).length));
   const cleaned = stem.slice(0, read) + extension;
-  return ["", ".", ".."].includes(cleaned) ? "file" : cleaned;
+  return /^\.*$/.test(cleaned) ? "file" : cleaned;
 }
 
 /** The extension has its dot, or is empty. */
@@ -35,7 +38,7 @@ export function splitExtension(name: string): [stem: string, extension: string] 
 /** Returns the type without its parameters, or nothing if it is malformed or generic. */
 export function specificType(given: string | undefined): string | undefined {
   const type = given?.split(";")[0]?.trim().toLowerCase() ?? "";
-  return /^[\w.+-]{1,63}\/[\w.+-]{1,127}$/.test(type) && type !== UNKNOWN_TYPE ? type : undefined;
+  return /^[\w.+-]{1,63}\/[\w.+-]{1,127}$/.test(type) && !GENERIC_TYPES.includes(type) ? type : undefined;
 }
 
 /** Recognises PNG, JPEG, GIF, WebP and PDF. */

@@ -76,8 +76,8 @@ export class File implements FileReference {
   /**
    * Streams the bytes to a local file, which appears only when they have been checked.
    *
-   * @param path The file to create or replace, or an existing directory. In a directory, the file gets a safe form of
-   *   its name, and replaces no other file.
+   * @param path The file to create or replace, or a directory that exists or ends with a slash. In a directory, the
+   *   file gets a safe form of its name, and replaces no other file.
    * @returns The path of the file.
    */
   save(path: string): Promise<string> {

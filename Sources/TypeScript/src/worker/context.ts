@@ -286,7 +286,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
    * Stores a file for this task or its conversation. Equal arguments return an equal file, also in a replay. Inside a
    * checkpoint, a replay does not send the bytes again.
    *
-   * @param content Bytes, text, a `Blob`, or `{ path }` for a local file.
+   * @param content Bytes, a `Blob`, or the path of a local file.
    * @param options The file's `name`, and optionally its `mediaType`.
    */
   async createFile(content: FileContent, options: FileOptions = {}): Promise<File> {

@@ -39,6 +39,12 @@ worker.agent(
         if (ctx.attempt === 1) throw new RetryLater("only a draft", 0);
       });
     }
+    if (ctx.files.length > 0) {
+      const copy = async (file) => ctx.createFile(await file.read(), { name: `copy of ${file.name}` });
+      const copies = await ctx.step("copy", () => Promise.all(ctx.files.map(copy)));
+      await ctx.step("show", () => ctx.emit({ preview: copies[0] }));
+      return copies;
+    }
     if (ctx.message === "refund") {
       await ctx.step("check", () => ctx.emit("Checked. "));
       try {

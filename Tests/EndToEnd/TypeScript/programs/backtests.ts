@@ -142,6 +142,16 @@ async function direct(ctx) {
   await ctx.step("direct", effect, { input: 0 });
 }
 
+async function letter(ctx) {
+  const write = async (ctx) => {
+    const text = await ask(ctx, Buffer.from(await ctx.files[0].read()).toString());
+    return ctx.createFile(Buffer.from(text), { name: "letter.txt" });
+  };
+  const file = await ctx.step("write", write, { readOnly: true });
+  await ctx.step("mail", effect, { input: file });
+  return file;
+}
+
 const worker = new Worker("backtests", { logger: null, slots: 64, graceSeconds: 0, leaseSeconds: 60 });
 worker.agent("child", () => null);
 worker.agent("generated", generated, { prompt: "a", recordDays: 1, gatewayOnly: true });
@@ -150,6 +160,7 @@ worker.agent("chat", chat, { prompt: "a", recordDays: 1, gatewayOnly: true, ...t
 worker.agent("ordered", ordered, { prompt: "a", recordDays: 1, replayModelCalls: true });
 worker.agent("direct", direct, { prompt: "a", recordDays: 1 });
 worker.agent("behind", behind, { prompt: "a", recordDays: 1, gatewayOnly: true });
+worker.agent("letter", letter, { prompt: "a", recordDays: 1, gatewayOnly: true });
 worker.agent("last", () => null);
 const running = worker.run();
 after(() => Promise.all([worker.stop(), running]));
@@ -201,6 +212,12 @@ test("a changed answer decides the outcome by what follows it", async () => {
     outcomesOf(report),
     cases.map((row) => row[2]),
   );
+});
+
+test("a file with the recorded content is the same value", async () => {
+  const tasks = [await client.run("letter", {}, { files: [new Blob(["question"])] })];
+  const reports = await Promise.all(["again", "b"].map((prompt) => backtest("letter", tasks, { prompt })));
+  assert.deepEqual(reports.flatMap(outcomesOf), ["same", "diverged"]);
 });
 
 test("swapped effects are a difference, unless they are parallel", async () => {
