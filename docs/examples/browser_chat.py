@@ -28,7 +28,8 @@ class Handler(BaseHTTPRequestHandler):
         # Each token has a budget of its own. A real application checks a login here, and limits how many a user gets.
         known = re.search(r"\bvisitor=([0-9a-f]{32})", self.headers.get("Cookie", ""))
         visitor = known[1] if known else secrets.token_hex(16)
-        token = client.conversation("chat", f"visitor:{visitor}").token(seconds=900, budget_usd=0.25)
+        chat = client.conversation("chat", f"visitor:{visitor}")
+        token = chat.token(seconds=900, budget_usd=0.25, file_megabytes=50)
         headers = {"Content-Type": "application/json", "Set-Cookie": f"visitor={visitor}; HttpOnly; SameSite=Strict"}
         self.respond(json.dumps({"token": token, "urls": URLS}).encode(), headers)
 

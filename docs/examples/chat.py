@@ -2,9 +2,13 @@
 
 Run it, and write to it with:
     amas chat chat
+
+It reads attached photos and documents. The message /transcript returns the conversation as a file.
 """
 
 # mypy: disable-error-code="import-not-found"
+
+from typing import Any
 
 import amas
 import openai
@@ -12,7 +16,23 @@ import openai
 worker = amas.Worker("chat", version="1")
 
 
-def reply(ctx: amas.Context, history: list[dict[str, str]]) -> str:
+def user_message(text: str, files: list[amas.File]) -> dict[str, Any]:
+    if not files:
+        return {"role": "user", "content": text}
+    # The gateway replaces each URL with the file, whatever its type.
+    parts = [{"type": "image_url", "image_url": {"url": file.url}} for file in files]
+    return {"role": "user", "content": [{"type": "text", "text": text or "See the attached files."}, *parts]}
+
+
+def transcript(ctx: amas.Context) -> amas.File:
+    lines = []
+    for message in ctx.history:
+        content = message["content"]
+        lines.append(f"{message['role']}: {content if isinstance(content, str) else content[0]['text']}\n")
+    return ctx.create_file("".join(lines).encode(), name="transcript.txt")
+
+
+def reply(ctx: amas.Context, history: list[dict[str, Any]]) -> str:
     messages = [{"role": "system", "content": ctx.prompt}, *history]
     text = ""
     with openai.OpenAI(base_url=ctx.base_url, api_key=ctx.api_key) as model:
@@ -24,8 +44,10 @@ def reply(ctx: amas.Context, history: list[dict[str, str]]) -> str:
 
 
 @worker.agent(conversation=True, prompt="You are a helpful assistant.")
-def chat(ctx: amas.Context) -> str:
-    ctx.history.append({"role": "user", "content": ctx.message})
+def chat(ctx: amas.Context) -> str | amas.File:
+    if ctx.message == "/transcript":
+        return ctx.step("transcript", transcript, ctx)
+    ctx.history.append(user_message(ctx.message, list(ctx.files)))
     text = ctx.step("reply", reply, ctx, ctx.history.last(41))
     ctx.history.append({"role": "assistant", "content": text})
     return text
