@@ -105,7 +105,9 @@ export class Conversation {
   async send(value: unknown, { files, ifBusy, idempotencyKey, signal }: SendOptions = {}): Promise<{ id: string }> {
     const stored = await storeFiles(checkFiles(files), (upload) => this.#upload(upload, signal));
     signal?.throwIfAborted();
-    const task = await this.#post(`${this.#path}/messages`, { value, files: stored, if_busy: ifBusy }, idempotencyKey);
+    const fields = { value, files: stored, if_busy: ifBusy };
+    // Without `Prefer`, the load balancer gives the cluster only 3 s to look the files up.
+    const task = await this.#post(`${this.#path}/messages`, fields, idempotencyKey, stored && { prefer: "wait=0" });
     return { id: task.task_id };
   }
 
@@ -221,8 +223,13 @@ export class Conversation {
   }
 
   /** `crypto.randomUUID` exists only on HTTPS pages. */
-  #post(path: string, fields: object, key = crypto.getRandomValues(new Uint32Array(4)).join("-")): Promise<Json> {
-    const headers = { "content-type": "application/json", "idempotency-key": key };
+  #post(
+    path: string,
+    fields: object,
+    key = crypto.getRandomValues(new Uint32Array(4)).join("-"),
+    others: object = {},
+  ): Promise<Json> {
+    const headers = { "content-type": "application/json", "idempotency-key": key, ...others };
     return this.#request(path, { headers, body: stringify(fields, "the request") }, readJson);
   }
 

@@ -8,7 +8,15 @@ import type { ClientTransport } from "../transport/transport.ts";
 import { type File, type FileReference, withFiles } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
-import { bodyOf, type ClientOptions, Connection, once, TRANSFER_SECONDS, type WaitOptions } from "./connection.ts";
+import {
+  bodyOf,
+  type ClientOptions,
+  Connection,
+  once,
+  TRANSFER_SECONDS,
+  type WaitOptions,
+  withTimeForCopies,
+} from "./connection.ts";
 import { Conversation, type Owner } from "./conversation.ts";
 import { query, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.ts";
 import { readEvents, Stream } from "./streams.ts";
@@ -236,7 +244,8 @@ export class Client {
     value: unknown = null,
     options: { idempotencyKey?: string } = {},
   ): Promise<void> {
-    await this.#connection.call("POST", `${taskPath(taskId)}/messages`, once({ topic, value, ...options }));
+    const request = withTimeForCopies(once({ topic, value, ...options }));
+    await this.#connection.call("POST", `${taskPath(taskId)}/messages`, request);
   }
 
   /** Uploads bytes or the file at a path, and returns `upload:ID` for a task's `target`. */

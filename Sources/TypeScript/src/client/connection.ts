@@ -108,15 +108,17 @@ export class Connection {
       const stored = await storeFiles(checked, (upload) => this.createFile(destination, upload, fields.signal));
       request.body = stringify({ ...parse(String(request.body)), files: stored });
     }
-    return this.task("POST", destination.tasks + query(destination.owner ?? {}), request, deadline);
+    const path = destination.tasks + query(destination.owner ?? {});
+    return this.task("POST", path, withTimeForCopies(request, checked.length > 0), deadline);
   }
 
   /** A call that returns a task. The node holds it until the task finishes, but not beyond the deadline. */
   async task(method: string, path: string, options: CallOptions = {}, deadline = 0): Promise<Task> {
     const wait = Math.floor(Math.max(0, Math.min(LONG_POLL_SECONDS, deadline - now())));
-    const prefer = this.#preferences.concat(wait ? `wait=${wait}` : []).join(", ");
+    const prefer = this.#preferences.concat(wait ? `wait=${wait}` : (options.headers?.prefer ?? [])).join(", ");
     const headers = prefer ? { ...options.headers, prefer } : options.headers;
-    const document = await this.call(method, path, { ...options, headers, timeoutSeconds: REQUEST_SECONDS + wait });
+    const timeoutSeconds = (options.timeoutSeconds ?? REQUEST_SECONDS) + wait;
+    const document = await this.call(method, path, { ...options, headers, timeoutSeconds });
     if (!document?.task_id)
       throw new AmasError("the response is not a task; check that the URL is that of an AMAS cluster");
     const task = taskOf(withFiles(document, this.files));
@@ -154,6 +156,12 @@ export function bodyOf(fields: Fields): string {
 export function once({ idempotencyKey, traceparent, signal, ...fields }: Fields): CallOptions {
   const headers = { "idempotency-key": idempotencyKey || crypto.randomUUID(), ...traceHeaders(traceparent) };
   return { body: bodyOf(fields), headers, signal };
+}
+
+/** The cluster may copy the files that a request names. Without `Prefer`, the load balancer gives it only 3 s. */
+export function withTimeForCopies(request: CallOptions, hasFiles = false): CallOptions {
+  if (!hasFiles && !String(request.body).includes('"type":"amas.file"')) return request;
+  return { ...request, headers: { ...request.headers, prefer: "wait=0" }, timeoutSeconds: TRANSFER_SECONDS };
 }
 
 /** The default is the active span of OpenTelemetry, whose API keeps its state under this symbol. */

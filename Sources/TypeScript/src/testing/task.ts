@@ -103,11 +103,6 @@ export class MemoryTask {
     return this.root.conversation ?? this.root;
   }
 
-  /** Those of a turn belong to its message. */
-  get #files(): Json[] {
-    return this.conversation ? [] : (this.fields.files ?? []);
-  }
-
   get depth(): number {
     return this.parent ? this.parent.depth + 1 : 0;
   }
@@ -240,7 +235,8 @@ export class MemoryTask {
       target: this.fields.target ?? null,
       parameters: this.fields.parameters ?? {},
       inputs: this.fields.inputs ?? {},
-      files: this.#files,
+      // Those of a turn belong to its message.
+      files: this.conversation ? [] : this.fields.files,
       budget_left_usd: this.fields.budget_usd ?? null,
       created_by: "test",
       replay_model_calls: definition.replay_model_calls ?? false,
@@ -273,7 +269,6 @@ export class MemoryTask {
       result: this.status === "completed" ? { data: this.completion.result } : null,
       summary: this.completion.summary ?? null,
       error_details: this.error === null ? null : { reason, message: this.error, subject: this.unknownCheckpoint },
-      files: this.#files,
       cost_usd: 0,
     };
   }

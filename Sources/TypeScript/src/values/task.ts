@@ -9,7 +9,7 @@ export interface Task<Data = Json> {
   data: Data;
   /** Why the task has failed, or null. */
   error: string | null;
-  /** The files that it was submitted with. A turn has none, because its message is private. */
+  /** The files that it was submitted with. A turn has none, because its message is private, and nor has a joined child. */
   files: File[];
   /** The API's whole document, with fields such as `cost_usd`. */
   document: Json;

@@ -12,12 +12,19 @@ export interface FilePart {
   filename: string;
 }
 
+interface TextPart {
+  type: "text";
+  text: string;
+}
+
 export interface UserMessage {
   role: "user";
-  content: ({ type: "text"; text: string } | FilePart)[];
+  content: (TextPart | FilePart)[];
 }
 
 const PLACEHOLDER_START = btoa(PLACEHOLDER_SCHEME);
+/** Only some providers read these, and only in a user's message. */
+const OPTIONAL_TYPES = ["image/heic", "image/heif", "audio/mpeg", "audio/mp3", "audio/wav", "audio/x-wav"];
 
 /**
  * A part of a message of the AI SDK, for a model at `ctx.baseUrl`.
@@ -34,11 +41,20 @@ export function filePart(file: FileReference): FilePart {
  * A user's message for the AI SDK, as in `userMessage(ctx.message, ctx.files)`. It is small enough for `ctx.history`.
  *
  * @param text It may be empty if there are files.
- * @param files Files of this task or conversation.
+ * @param files Files of this task or conversation. One that no model reads, such as an archive, is described in text.
  */
 export function userMessage(text: string, files: readonly FileReference[] = []): UserMessage {
-  const hasText = Boolean(text) || files.length === 0;
-  return { role: "user", content: [...(hasText ? [{ type: "text" as const, text }] : []), ...files.map(filePart)] };
+  const parts = files.map((file) =>
+    isReadable(file) || OPTIONAL_TYPES.includes(file.media_type) ? filePart(file) : descriptionOf(file),
+  );
+  return { role: "user", content: text || parts.length === 0 ? [{ type: "text", text }, ...parts] : parts };
+}
+
+function descriptionOf({ name, media_type, size }: FileReference): TextPart {
+  return {
+    type: "text",
+    text: `[The attached file ${stringify(name)} (${media_type}, ${size} bytes) cannot be shown.]`,
+  };
 }
 
 /**

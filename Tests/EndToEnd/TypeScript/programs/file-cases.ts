@@ -42,7 +42,8 @@ worker.agent("steal", (ctx) =>
 
 worker.agent("shout", async (ctx) => {
   const text = await textOf(ctx.files[0]);
-  return { letter: await ctx.createFile(Buffer.from(text.toUpperCase()), { name: "letter.txt" }) };
+  const names = ctx.files.map(({ name }) => name);
+  return { names, letter: await ctx.createFile(Buffer.from(text.toUpperCase()), { name: "letter.txt" }) };
 });
 
 worker.agent("parent", async (ctx) => {
@@ -51,7 +52,7 @@ worker.agent("parent", async (ctx) => {
   const files = [kept.get("file"), textFile("new.txt", "new")];
   const [child] = await ctx.join([await ctx.spawn("shout", {}, { files })]);
   await ctx.step("show", (ctx) => ctx.emit(child.data.letter));
-  return [await textOf(child.data.letter), child.files.map(({ name }) => name), child.data.letter];
+  return [await textOf(child.data.letter), child.data.names, child.data.letter];
 });
 
 worker.agent(
@@ -135,7 +136,7 @@ export function testFiles(subject) {
     const file = await subject.createFile(Buffer.from("text"), { name: "a.txt" });
     const named = async (name) => (await subject.run("echo_file", { file: { ...file, name } })).data;
     const saved = [];
-    for (const name of ["../../a.txt", "a.txt", "..", ".env", "-rf", "nul.txt", "a:b\0", "é".repeat(200)]) {
+    for (const name of ["../../a.txt", "a.txt", "..", ".env", "-rf", "nul.txt", "a:b\n", "é".repeat(200)]) {
       saved.push(basename(await (await named(name)).save(target)));
     }
     assert.deepEqual(saved, ["a.txt", "a-2.txt", "file", "_.env", "_-rf", "_nul.txt", "a_b", "é".repeat(120)]);

@@ -14,6 +14,7 @@ const BEYOND_THE_LIMIT = (100 << 20) + 1;
 worker.agent("oversized", (ctx) => ctx.createFile(new Uint8Array(BEYOND_THE_LIMIT), { name: "large" }));
 worker.agent("review", async (ctx) => {
   const draft = await ctx.createFile(Buffer.from("draft"), { name: "draft.txt" });
+  await ctx.step("keep", () => draft, { input: draft });
   await ctx.approval("send", { details: { draft } });
   return textOf(await ctx.receive("scan"));
 });

@@ -9,7 +9,7 @@ import { durableTools, File, userMessage } from "amas";
 import { Client } from "amas/client";
 import { Environment } from "amas/testing";
 import { directory, png, testFiles, textFile, textOf, worker } from "../programs/file-cases.ts";
-import { assertFails, resultOf, start } from "./replay-support.ts";
+import { assertFails, start } from "./replay-support.ts";
 
 const env = new Environment(worker, { interrupt: true, explicit: true });
 
@@ -81,11 +81,11 @@ test("a replay does not read the path of a child's file again", async () => {
   const path = join(directory, "once.txt");
   writeFileSync(path, "once");
   const agent = async (ctx) => {
-    const child = await ctx.spawn("echo", {}, { files: [path] });
+    await ctx.spawn("echo", {}, { files: [path] });
     rmSync(path, { force: true });
-    return textOf((await ctx.join([child]))[0].files[0]);
   };
-  assert.equal(await resultOf(agent, { interrupt: "end" }), "once");
+  const { run } = await start(agent, { interrupt: "end" });
+  assert.deepEqual([run.status, run.attempts, await textOf(run.children[0].files[0])], ["completed", 2, "once"]);
 });
 
 test("a child sends a file to its conversation", async () => {
@@ -182,29 +182,40 @@ test("a model gets the files of a message and of a tool's result", async (t) => 
     ]);
     // This is what `openai.chat` sends.
     const content = JSON.stringify(outputOf(await draw.execute({}, { toolCallId: "1" })).value);
-    const body = JSON.stringify({ messages: [userMessage("", [chart]), { role: "tool", content }] });
+    const body = JSON.stringify({ messages: [userMessage("", [chart, archive]), { role: "tool", content }] });
     return (await ctx.fetch(`${ctx.baseUrl}/chat/completions`, { method: "POST", body })).json();
   };
   const { run } = await start(agent, { modelsUrl, interrupt: true }, { replayModelCalls: true });
   const [user, { content }] = (await run.result()).messages;
   const data = image.toString("base64");
-  assert.deepEqual(user.content, [{ type: "file", data, mediaType: "image/png", filename: "chart.png" }]);
+  assert.deepEqual(user.content, [
+    { type: "file", data, mediaType: "image/png", filename: "chart.png" },
+    { type: "text", text: '[The attached file "data.zip" (application/zip, 2 bytes) cannot be shown.]' },
+  ]);
   assert.equal(JSON.parse(content[0].text).archive.name, "data.zip");
   assert.deepEqual(content.slice(1), [{ type: "image_url", image_url: { url: `data:image/png;base64,${data}` } }]);
 });
 
-test("a broken download starts again, and a request without files has no such field", async (t) => {
+test("a broken download starts again", async (t) => {
   const file = await env.createFile(Buffer.from("abcdef"), { name: "a" });
   const responses = [
     (response) => response.writeHead(503).end(),
     (response) => response.writeHead(200, { "content-length": 6 }).write("abc", () => response.destroy()),
     (response) => response.end("abcdeX"),
     (response) => response.end("abcdef"),
-    async (response, request) => response.end(JSON.stringify({ task_id: "task_1", sent: await json(request) })),
   ];
-  const url = await serve(t, (request, response) => responses.shift()(response, request));
+  const url = await serve(t, (_, response) => responses.shift()(response));
   const client = new Client({ url, token: "key" });
   assert.equal(Buffer.from(await client.download(file)).toString(), "abcdef");
-  const { document } = await client.submit("echo", {}, { files: [] });
-  assert.deepEqual(document.sent, { title: "echo", task_type: "echo", parameters: {} });
+});
+
+test("only a request with files has that field, and time for copies", async (t) => {
+  const url = await serve(t, async (request, response) => {
+    response.end(JSON.stringify({ task_id: "task_1", sent: [request.headers.prefer, await json(request)] }));
+  });
+  const client = new Client({ url, token: "key" });
+  const sent = async (files) => (await client.submit("echo", {}, { files })).document.sent;
+  const body = { title: "echo", task_type: "echo", parameters: {} };
+  assert.deepEqual(await sent([]), [null, body]);
+  assert.deepEqual(await sent(["upload:1"]), ["wait=0", { ...body, files: ["upload:1"] }]);
 });
