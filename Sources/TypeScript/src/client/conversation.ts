@@ -70,7 +70,10 @@ export class Conversation {
     return withFiles((await this.#request("GET", ""))?.state ?? {}, this.#connection.files);
   }
 
-  /** The JSON of all items or of the `last` ones, oldest first. */
+  /**
+   * The JSON of all items or of the `last` ones, oldest first. An item that has moved to a file is not redacted, so
+   * without the permission `queue:work` it stays `{ type: "amas.history_item", file }`.
+   */
   async history(last = Infinity): Promise<Json[]> {
     if (!(last >= 0)) throw new RangeError(`last is ${last}; it must be a number of at least 0`);
     const items: Json[] = [];
@@ -83,7 +86,12 @@ export class Conversation {
       if (start >= page.length) break;
     }
     const { files } = this.#connection;
-    return withFiles(await restoreItems(items.slice(0, last), files), files);
+    const stored = items.slice(0, last);
+    const restored = await restoreItems(stored, files).catch((error) => {
+      if (error instanceof APIError && error.status === 403) return stored;
+      throw error;
+    });
+    return withFiles(restored, files);
   }
 
   /** Lets a conversation whose turns fail with `state_lost` continue from the state that is left. */

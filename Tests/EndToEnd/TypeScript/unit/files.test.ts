@@ -209,6 +209,15 @@ test("a broken download starts again", async (t) => {
   assert.equal(Buffer.from(await client.download(file)).toString(), "abcdef");
 });
 
+test("a client that may not read a moved item gets its reference", async (t) => {
+  const item = { type: "amas.history_item", file: await env.createFile(Buffer.from("1"), { name: "item.json" }) };
+  const url = await serve(t, (request, response) => {
+    if (request.url.includes("/files/")) response.writeHead(403).end();
+    else response.end(JSON.stringify({ items: [item, "b"], start: 0, length: 2 }));
+  });
+  assert.deepEqual(await new Client({ url, token: "key" }).conversation("chat", "key").history(), [item, "b"]);
+});
+
 test("only a request with files has that field, and time for copies", async (t) => {
   const url = await serve(t, async (request, response) => {
     response.end(JSON.stringify({ task_id: "task_1", sent: [request.headers.prefer, await json(request)] }));
