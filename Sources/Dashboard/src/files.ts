@@ -1,4 +1,4 @@
-/** A stored file as a value names it. Only `id` is verified; whoever wrote the value chose the rest. */
+/** A stored file as a value names it. Only `id` is verified; the value's author chose the rest. */
 export interface FileReference {
   type: "amas.file";
   id: string;

@@ -12,10 +12,11 @@ extension Schemas {
         ("WorkHistoryPage", record(["items": list(of: anything), "start": integer, "length": integer])),
         (
             "LeasedTurn",
-            record([
-                "key": string, "turn": integer, "sender": string, "message": anything, "state": anything,
-                "history_length": integer, "unfinished_turns": list(of: unfinishedTurn),
-            ], optional: ["files": files])
+            record(
+                [
+                    "key": string, "turn": integer, "sender": string, "message": anything, "state": anything,
+                    "history_length": integer, "unfinished_turns": list(of: unfinishedTurn),
+                ], optional: ["files": files])
         ),
     ]
 
@@ -29,8 +30,9 @@ extension Schemas {
             "replace": boolean,
         ], isClosed: true)
 
-    private static let unfinishedTurn: JSONValue = record([
-        "task_id": string, "status": string, "sender": string, "message": anything,
-        "checkpoints": list(of: record(["name": string, "value": anything])), "omitted_checkpoints": integer,
-    ], optional: ["files": files])
+    private static let unfinishedTurn: JSONValue = record(
+        [
+            "task_id": string, "status": string, "sender": string, "message": anything,
+            "checkpoints": list(of: record(["name": string, "value": anything])), "omitted_checkpoints": integer,
+        ], optional: ["files": files])
 }

@@ -335,3 +335,21 @@ def test_an_unredacted_history_item_needs_a_workers_permission(cluster, queue, h
     attached = {"value": "", "files": [item], "public": True}
     assert cluster.send("POST", f"/api/v1{holder.path}/messages", attached, token).status == 403
     assert download(cluster, item)[2] == b"{}"
+
+
+@pytest.mark.slow
+def test_only_files_without_an_owner_expire(cluster, queue, hold, archive):
+    """The leader looks for expired files once a minute."""
+    of_task = upload(cluster, PHOTO, unique("task")).json
+    task_id = queue.submit(files=[of_task])
+    queue.work("complete", queue.job(None), result=None)
+    archive(task_id)
+    path = hold().path
+    of_conversation = upload(cluster, PHOTO, "a.jpg", path=path).json
+    cluster.api("POST", f"{path}/messages", {"value": "", "files": [of_conversation]})
+    unused = upload(cluster, PHOTO, unique("unused")).json, upload(cluster, PHOTO, "a.jpg", path=f"{path}-new").json
+    ids = ", ".join(f"'{file['id']}'" for file in (of_task, of_conversation, *unused))
+    cluster.psql("-c", f"UPDATE files SET expires_at = now() - interval '1 hour' WHERE reference_id IN ({ids})")
+    due = f"SELECT count(*) FROM files WHERE reference_id IN ({ids}) AND expires_at < now() + interval '1 year'"
+    eventually(lambda: int(cluster.psql("-Atc", due)) == 0, "the expiry", 90, interval=1)
+    assert [download(cluster, file)[0] for file in (of_task, of_conversation, *unused)] == [200, 200, 404, 404]

@@ -31,7 +31,7 @@ struct AttachmentStoreTests {
             return AttachmentStore(files: files, vault: SecretVault(keyringFile: keyring)) { ClusterState() }
         }
 
-        func write(_ text: String, to owner: FileOwner) async throws -> Attachment {
+        func write(_ text: String, to owner: FileOwner) async throws -> Storage.Attachment {
             var pieces = [Array(text.utf8)]
             let destination = FileDestination(owner, tenant: "default", user: "ann")
             return try await store.write(name: "a.txt", claimedType: "", to: destination, expectedBytes: 0) {
@@ -39,7 +39,7 @@ struct AttachmentStoreTests {
             }
         }
 
-        func text(_ file: Attachment, of owner: FileOwner? = nil) async throws -> String? {
+        func text(_ file: Storage.Attachment, of owner: FileOwner? = nil) async throws -> String? {
             guard let found = try await store.file(file.reference.id, of: owner ?? file.owner, tenant: "default") else {
                 return nil
             }
@@ -89,7 +89,7 @@ struct AttachmentStoreTests {
     func expiry(postgres: Bool) async throws {
         try await with(postgres: postgres) { subject async throws in
             let statuses: [String: FileOwner.Status] = ["task_a": .present, "task_b": .unknown, "task_c": .absent]
-            var files: [Attachment] = []
+            var files: [Storage.Attachment] = []
             for task in statuses.keys.sorted() { files.append(try await subject.write("x", to: .task(task))) }
             func expire(atHour hour: Int64, _ status: (StoredFile) -> FileOwner.Status) async throws -> [String?] {
                 subject.hours.store(hour, ordering: .relaxed)

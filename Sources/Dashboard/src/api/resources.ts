@@ -70,5 +70,5 @@ export function outcomeText({ error_details: failure, summary }: Task): string {
 
 /** The files that a task was submitted with. A node of an earlier release reports none. */
 export function attachedFiles(task: Task): unknown[] {
-  return (task as { files?: unknown[] }).files ?? [];
+  return task.files ?? [];
 }

@@ -950,6 +950,14 @@ export interface Schemas {
     "score": number | null;
     "task_id": string;
   };
+  "File": {
+    "id": string;
+    "media_type": string;
+    "name": string;
+    "sha256": string;
+    "size": number;
+    "type": "amas.file";
+  };
   "FindingList": {
     "complete": boolean;
     "findings": Array<{
@@ -1142,6 +1150,7 @@ export interface Schemas {
     "description": string;
     "dry_replay": boolean;
     "features": Array<string>;
+    "files": Array<Schemas["File"]>;
     "has_checkpoints": boolean;
     "idempotency_key": string;
     "inputs": Record<string, unknown>;
@@ -1326,6 +1335,7 @@ export interface Schemas {
     "trained_on"?: number;
   };
   "LeasedTurn": {
+    "files"?: Array<Schemas["File"]>;
     "history_length": number;
     "key": string;
     "message": unknown;
@@ -1337,6 +1347,7 @@ export interface Schemas {
         "name": string;
         "value": unknown;
       }>;
+      "files"?: Array<Schemas["File"]>;
       "message": unknown;
       "omitted_checkpoints": number;
       "sender": string;
@@ -1473,6 +1484,7 @@ export interface Schemas {
     "agent": string;
     "budget_usd"?: number;
     "connections"?: number;
+    "file_megabytes"?: number;
     "key": string;
     "message_bytes"?: number;
     "messages"?: number;
@@ -1559,6 +1571,7 @@ export interface Schemas {
     "deadline_seconds"?: number;
     "depends_on"?: Array<string>;
     "description"?: string;
+    "files"?: Array<Schemas["File"] | string>;
     "max_attempts"?: number;
     "on_budget"?: "fail" | "approval";
     "on_deadline"?: "fail" | "cancel";
@@ -1595,6 +1608,7 @@ export interface Schemas {
     "concurrency_limit"?: number;
     "deadline_seconds"?: number;
     "description"?: string;
+    "files"?: Array<Schemas["File"] | string>;
     "if_busy"?: "interrupt" | "queue" | "reject";
     "max_attempts"?: number;
     "on_budget"?: "fail" | "approval";
@@ -1921,7 +1935,7 @@ export interface Schemas {
   };
   "ResealResult": {
     "failures": Array<{
-      "kind": "secrets" | "integrations" | "mcp_servers" | "checkpoints" | "resume_data" | "conversations";
+      "kind": "secrets" | "integrations" | "mcp_servers" | "checkpoints" | "resume_data" | "conversations" | "files";
       "name": string;
       "reason": string;
     }>;
@@ -2128,6 +2142,7 @@ export interface Schemas {
   "SealedCounts": {
     "checkpoints": number;
     "conversations": number;
+    "files": number;
     "integrations": number;
     "mcp_servers": number;
     "resume_data": number;
@@ -2344,6 +2359,7 @@ export interface Schemas {
       };
       "version": string | null;
     };
+    "files": Array<Schemas["File"]>;
     "output"?: string | null;
     "parameters": Record<string, unknown>;
     "parent_id": string | null;
@@ -2420,6 +2436,7 @@ export interface Schemas {
         "description": string;
         "dry_replay": boolean;
         "features": Array<string>;
+        "files": Array<Schemas["File"]>;
         "has_checkpoints": boolean;
         "idempotency_key": string;
         "inputs": Record<string, unknown>;
@@ -2601,6 +2618,7 @@ export interface Schemas {
   };
   "Turn": {
     "created_at": string;
+    "files": Array<Schemas["File"]>;
     "message": unknown;
     "number": number;
     "sender": string;
@@ -2805,6 +2823,10 @@ export interface Schemas {
       "values": Array<unknown>;
       "version"?: number;
     }>;
+  };
+  "WorkFile": {
+    "file_id": string;
+    "lease": string;
   };
   "WorkFlush": {
     "claim"?: unknown;
@@ -3345,6 +3367,18 @@ export interface Operations {
     };
     "response": null;
   };
+  "GET /api/v1/chat/files/{file_id}": {
+    "options": {
+      "path": {
+        "file_id": string | number;
+      };
+      "query"?: {
+        "token"?: string;
+        "signature"?: string;
+      };
+    };
+    "response": null;
+  };
   "GET /api/v1/cluster": {
     "options": Record<string, unknown>;
     "response": Schemas["Cluster"];
@@ -3426,6 +3460,17 @@ export interface Operations {
       };
     };
     "response": Schemas["ErrorGroupList"];
+  };
+  "GET /api/v1/files/{file_id}": {
+    "options": {
+      "path": {
+        "file_id": string | number;
+      };
+      "query"?: {
+        "task_id"?: string;
+      };
+    };
+    "response": null;
   };
   "GET /api/v1/health": {
     "options": Record<string, unknown>;
@@ -4251,6 +4296,23 @@ export interface Operations {
     };
     "response": null;
   };
+  "POST /api/v1/agents/{agent_id}/conversations/{key}/files": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "name"?: string;
+        "media_type"?: string;
+        "team"?: string;
+        "user"?: string;
+      };
+      "file": Blob;
+      "onProgress"?: (share: number) => void;
+    };
+    "response": Schemas["File"];
+  };
   "POST /api/v1/agents/{agent_id}/conversations/{key}/messages": {
     "options": {
       "path": {
@@ -4450,6 +4512,17 @@ export interface Operations {
       "body": Schemas["Resolution"];
     };
     "response": Schemas["Delivery"];
+  };
+  "POST /api/v1/files": {
+    "options": {
+      "query"?: {
+        "name"?: string;
+        "media_type"?: string;
+      };
+      "file": Blob;
+      "onProgress"?: (share: number) => void;
+    };
+    "response": Schemas["File"];
   };
   "POST /api/v1/integrations": {
     "options": {
@@ -4761,11 +4834,28 @@ export interface Operations {
     };
     "response": Schemas["LeasedTurn"];
   };
+  "POST /api/v1/work/create_file": {
+    "options": {
+      "query"?: {
+        "name"?: string;
+        "media_type"?: string;
+      };
+      "file": Blob;
+      "onProgress"?: (share: number) => void;
+    };
+    "response": Schemas["File"];
+  };
   "POST /api/v1/work/emit": {
     "options": {
       "body": Schemas["WorkEmit"];
     };
     "response": Schemas["Emitted"];
+  };
+  "POST /api/v1/work/file": {
+    "options": {
+      "body": Schemas["WorkFile"];
+    };
+    "response": null;
   };
   "POST /api/v1/work/flush": {
     "options": {

@@ -8,7 +8,7 @@ import { Card } from "./Layout";
 import { Table } from "./Table";
 import { Badge } from "./Values";
 
-type Counts = Schemas["SealedCounts"] & { files?: number };
+type Counts = Schemas["SealedCounts"];
 type Key = Schemas["Keyring"]["keys"][number];
 
 const kinds: Array<[keyof Counts, string]> = [
@@ -25,7 +25,7 @@ const kinds: Array<[keyof Counts, string]> = [
 const throttleSeconds = 5;
 
 function total(counts: Counts): number {
-  return kinds.reduce((sum, [kind]) => sum + (counts[kind] ?? 0), 0);
+  return kinds.reduce((sum, [kind]) => sum + counts[kind], 0);
 }
 
 async function reseal(): Promise<string> {
@@ -69,7 +69,7 @@ export function Keyring(): ReactElement {
               columns={[
                 { header: "Key", kind: "main", cell: (key) => <code>{key.key_id}</code> },
                 { header: "Status", cell: (key) => <Badge status={key.status} /> },
-                ...kinds.map(([kind, header]) => ({ header, cell: (key: Key) => (key.seals as Counts)[kind] ?? 0 })),
+                ...kinds.map(([kind, header]) => ({ header, cell: (key: Key) => key.seals[kind] })),
               ]}
             />
           </>

@@ -30,7 +30,9 @@ extension Responder {
         body.reserveCapacity(length ?? 0)
         var isReserved: Bool = length != nil
         for try await var buffer in request.body {
-            if let filter = call.bodyFilter { buffer = ByteBuffer(bytes: try await filter.filter(Array(buffer: buffer))) }
+            if let filter = call.bodyFilter {
+                buffer = ByteBuffer(bytes: try await filter.filter(Array(buffer: buffer)))
+            }
             guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit, route) }
             let size: Int = length ?? body.count + buffer.readableBytes
             if route.traits.isProxied || size > limits.uncountedBodyBytes && size <= RequestMemory.smallBytes {

@@ -39,7 +39,8 @@ extension FileAccess {
                 var unread = length
                 do {
                     try await check()
-                    return try await store.write(name: name, claimedType: type, to: destination, expectedBytes: length) {
+                    return try await store.write(name: name, claimedType: type, to: destination, expectedBytes: length)
+                    {
                         let piece = try await next()
                         unread -= piece?.count ?? 0
                         return piece

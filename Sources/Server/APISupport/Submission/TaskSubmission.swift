@@ -148,7 +148,8 @@ package final class TaskSubmission: RequestHandler {
         if !spec.files.isEmpty {
             try cluster.state.require(version: ClusterState.filesSince, for: "files")
             guard spec.hasWorkerSteps else {
-                throw .invalid("files", "only a worker's agent reads them; give a built-in agent upload:ID as its target")
+                throw .invalid(
+                    "files", "only a worker's agent reads them; give a built-in agent upload:ID as its target")
             }
         }
         if spec.cancelsAtDeadline {

@@ -30,7 +30,8 @@ extension Schemas {
         "seals": reference("SealedCounts"),
     ])
     private static let keyringNode = record(["name": string, "key_ids": nullable(list(of: string))])
-    private static let resealCursor = text(matching: "^(secrets|state|database|conversations|files)/.{0,128}$", example: "secrets/")
+    private static let resealCursor = text(
+        matching: "^(secrets|state|database|conversations|files)/.{0,128}$", example: "secrets/")
     private static let resealFailure = record([
         "kind": word(SealedKind.allCases.map(\.rawValue)), "name": string, "reason": string,
     ])

@@ -88,7 +88,8 @@ struct AGUIEncoder: ChatEncoder {
         var messages: [JSONValue] = [
             [
                 "id": .string(exchange.messageID), "role": "user", "name": .string(exchange.sender),
-                "content": exchange.files.isEmpty ? .string(exchange.text) : .array(text + exchange.files.map { part($0) }),
+                "content": exchange.files.isEmpty
+                    ? .string(exchange.text) : .array(text + exchange.files.map { part($0) }),
             ]
         ]
         for (index, part) in exchange.reply.parts.enumerated() {

@@ -86,7 +86,10 @@ actor AttachmentFilter: BodyFilter {
         let last = contents.count - 1
         let decoded = [UInt8](base64: Array(base64.prefix(count)))
         base64.removeFirst(count)
-        guard let bytes = decoded else { return contents[last].isValid = false }
+        guard let bytes = decoded else {
+            contents[last].isValid = false
+            return
+        }
         contents[last].add(bytes)
         if scratchBytes + bytes.count > limit { contents[last].offset = nil }
         guard contents[last].offset != nil else { return }

@@ -86,7 +86,10 @@ struct AttachmentScanner {
         let top = deeperContainers == 0 ? containers.indices.last : nil
         switch Unicode.Scalar(byte) {
         case "{", "[":
-            guard containers.count < Self.deepestPlace else { return deeperContainers += 1 }
+            guard containers.count < Self.deepestPlace else {
+                deeperContainers += 1
+                return
+            }
             containers.append(Container(isObject: byte == UInt8(ascii: "{"), expectsKey: byte == UInt8(ascii: "{")))
         case "}", "]":
             if deeperContainers > 0 { deeperContainers -= 1 } else { _ = containers.popLast() }
@@ -95,7 +98,10 @@ struct AttachmentScanner {
             containers[top].position += 1
             containers[top].expectsKey = containers[top].isObject
         case "\"":
-            guard let top else { return text = .ordinary }
+            guard let top else {
+                text = .ordinary
+                return
+            }
             if containers[top].expectsKey {
                 containers[top].key = []
                 containers[top].expectsKey = false
@@ -119,7 +125,10 @@ struct AttachmentScanner {
             return
         }
         sequence.append(byte)
-        guard sequence[0] != UInt8(ascii: "u") || sequence.count == "uXXXX".count else { return escape = sequence }
+        guard sequence[0] != UInt8(ascii: "u") || sequence.count == "uXXXX".count else {
+            escape = sequence
+            return
+        }
         escape = nil
         addText(Self.character(of: sequence), sentAs: [UInt8(ascii: "\\")] + sequence)
     }
@@ -160,7 +169,8 @@ struct AttachmentScanner {
         guard isBase64, !header.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "\\") || $0 == UInt8(ascii: "\"") })
         else {
             json += raw
-            return text = .ordinary
+            text = .ordinary
+            return
         }
         json += header + "\(Self.marker)\(attachments)".utf8
         attachments += 1

@@ -151,7 +151,8 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
             token.uploadLimit > 0
         else { return nil }
         return AttachmentFilter(
-            directory: scratchDirectory, limit: token.uploadLimit, place: try events.sockets.openStream(for: call.caller))
+            directory: scratchDirectory, limit: token.uploadLimit,
+            place: try events.sockets.openStream(for: call.caller))
     }
 
     private func route(

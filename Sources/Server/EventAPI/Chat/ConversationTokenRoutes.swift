@@ -96,7 +96,9 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         let bounds = tokenLimits(&fields)
         let name = try await authorizedName(&fields, call)
         _ = try await submission.conversationAgent(name.agent, call)
-        if bounds.fileMegabytes > 0 { try cluster.state.require(version: ClusterState.filesSince, for: "file_megabytes") }
+        if bounds.fileMegabytes > 0 {
+            try cluster.state.require(version: ClusterState.filesSince, for: "file_megabytes")
+        }
         // The holder would not be shown why the creator cannot send for this team.
         if name.user != call.caller.name {
             _ = try team(JSONNode(name.team.isEmpty ? .null : .string(name.team)), call)

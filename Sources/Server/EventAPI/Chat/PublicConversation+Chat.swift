@@ -31,7 +31,8 @@ extension PublicConversation {
         guard let run = request.body["runId"]?.stringValue else { throw .invalid("runId", "must be a string") }
         var encoder = AGUIEncoder(
             threadID: thread, runID: run, hasProtocolVersion: request.body["protocolVersion"]?.stringValue != nil,
-            earlier: request.earlier.map { restoringAttachments(in: $0, of: request) }, needsSnapshot: !request.later.isEmpty)
+            earlier: request.earlier.map { restoringAttachments(in: $0, of: request) },
+            needsSnapshot: !request.later.isEmpty)
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
         guard request.earlier.isEmpty else {

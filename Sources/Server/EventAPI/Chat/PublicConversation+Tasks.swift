@@ -25,7 +25,8 @@ extension PublicConversation {
         let place = try placeForWait()
         defer { withExtendedLifetime(place) {} }
         let accepted = try await send(
-            Array(call.body[value.range]), files: files.map { ($0["id"] ?? $0).stringValue ?? "" }, rejectsIfBusy: policy == "reject", key: call.idempotencyKey(limits: limits))
+            Array(call.body[value.range]), files: files.map { ($0["id"] ?? $0).stringValue ?? "" },
+            rejectsIfBusy: policy == "reject", key: call.idempotencyKey(limits: limits))
         let key = accepted.isReplayed ? try await turn(accepted.key.id).key : accepted.key
         try await wait(for: key)
         var answer = try await document(of: key, status: 201)

@@ -41,7 +41,9 @@ extension PublicConversation {
             if !accepted.isReplayed { routes.messages.increment() }
             return accepted
         } catch {
-            if !error.fields.isEmpty, error.fields.allSatisfy({ ["files", "value"].contains($0.field) }) { throw error }
+            if !error.fields.isEmpty, error.fields.allSatisfy({ ["files", "value"].contains($0.field) }) {
+                throw error
+            }
             // These name the creator, its team or its key.
             throw [.forbidden, .invalid, .overloaded].contains(error.code) ? Problem(error.code) : error
         }

@@ -165,7 +165,8 @@ struct PublicConversation: RequestHandler {
                 continue
             }
             let exchange = Exchange(
-                text: try await text(of: turn), files: turn.record.files.map(links.link), sender: turn.record.publicSender, reply: reply)
+                text: try await text(of: turn), files: turn.record.files.map(links.link),
+                sender: turn.record.publicSender, reply: reply)
             bytes += exchange.text.utf8.count + exchange.reply.byteCount
             exchanges.append(exchange)
         }

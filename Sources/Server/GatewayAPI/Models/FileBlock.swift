@@ -99,7 +99,8 @@ enum FileBlock {
             if !moved.isEmpty {
                 files += moved.map { JSONValue($0) }
                 let note = text("The result is attached to the next message.", in: .openAIChat)
-                message.set("content", to: .array(parts.filter { $0.blockType == "text" }.map { JSONValue($0) } + [note]))
+                message.set(
+                    "content", to: .array(parts.filter { $0.blockType == "text" }.map { JSONValue($0) } + [note]))
             }
             result.append(message)
             let isLastResult = messages.dropFirst(place + 1).first?["role"]?.stringValue != "tool"

@@ -81,7 +81,9 @@ extension GatewayRoutes {
         return try await Problem.offLoop { try parse(call, files) }
     }
 
-    private func parse<Format: ClientFormat>(_ call: Call, _ files: RequestFiles?) throws(Problem) -> (format: Format, request: ModelRequest) {
+    private func parse<Format: ClientFormat>(_ call: Call, _ files: RequestFiles?) throws(Problem) -> (
+        format: Format, request: ModelRequest
+    ) {
         let members = try promptBody(call)
         let format = try Format(members)
         var request = format.request

@@ -103,7 +103,8 @@ extension GatewayRoutes {
         return (files.reversed(), total - call.body.count)
     }
 
-    private func block(of file: Attachment, in dialect: Dialect, _ result: inout RequestFiles) async throws -> JSONValue {
+    private func block(of file: Attachment, in dialect: Dialect, _ result: inout RequestFiles) async throws -> JSONValue
+    {
         let reference = file.reference
         var reader = try fileAccess.store().reader(of: file)
         var bytes: [UInt8] = []

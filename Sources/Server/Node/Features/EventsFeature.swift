@@ -13,7 +13,9 @@ struct EventsFeature: NodeFeature {
             progress: api.progress)
         routeGroups = [
             events, ConversationTokenRoutes(api, accounts: node.accounts.access),
-            ChatRoutes(api, events: events, journal: node.journal, files: node.files, scratchDirectory: node.configuration.scratchBase),
+            ChatRoutes(
+                api, events: events, journal: node.journal, files: node.files,
+                scratchDirectory: node.configuration.scratchBase),
         ]
     }
 }

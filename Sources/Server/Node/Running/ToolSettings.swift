@@ -27,7 +27,9 @@ extension NodeConfiguration {
 
     public var keyringFile: String { inputs.keyringFile(beside: apiKeyFile) }
 
-    var scratch: ScratchDirectory { ScratchDirectory(in: scratchBase, node: URL(filePath: dataFolder).absoluteURL.path) }
+    var scratch: ScratchDirectory {
+        ScratchDirectory(in: scratchBase, node: URL(filePath: dataFolder).absoluteURL.path)
+    }
 
     var scratchBase: String {
         inputs.scratchDirectory.isEmpty ? FileManager.default.temporaryDirectory.path : inputs.scratchDirectory
@@ -54,7 +56,9 @@ public struct ToolSettings: Codable {
         domainSources = configuration.domainSources
         reading = configuration.inputs.reading
         let workers = configuration.inputs.workers
-        workerArguments = ["worker", "--cpu-seconds=\(workers.processorSeconds)", "--memory-bytes=\(workers.memoryBytes)"]
+        workerArguments = [
+            "worker", "--cpu-seconds=\(workers.processorSeconds)", "--memory-bytes=\(workers.memoryBytes)",
+        ]
     }
 
     public init(_ json: JSONValue) throws {

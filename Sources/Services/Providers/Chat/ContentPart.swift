@@ -37,7 +37,9 @@ public struct FileSource: Sendable, Hashable {
     public static let pdfType = "application/pdf"
     public static let pdfPrefix = "data:\(pdfType);base64,"
     /// The recordings that chat completions take, with the format's name.
-    public static let audioFormats = ["audio/mp3": "mp3", "audio/mpeg": "mp3", "audio/wav": "wav", "audio/x-wav": "wav"]
+    public static let audioFormats = [
+        "audio/mp3": "mp3", "audio/mpeg": "mp3", "audio/wav": "wav", "audio/x-wav": "wav",
+    ]
 
     /// The client's name for the type of block.
     let kind: String

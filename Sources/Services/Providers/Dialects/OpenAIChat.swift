@@ -67,7 +67,9 @@ enum OpenAIChat: WireDialect {
                 case .file(let file):
                     [
                         "type": "file",
-                        "file": ["filename": "document.pdf", "file_data": .string(FileSource.pdfPrefix + (file.pdf ?? ""))],
+                        "file": [
+                            "filename": "document.pdf", "file_data": .string(FileSource.pdfPrefix + (file.pdf ?? "")),
+                        ],
                     ]
                 case .image(let image):
                     [

@@ -34,7 +34,8 @@ struct Envelope: Codable {
         sha256 = reference.sha256
         user = if case .user(let name) = owner { name } else { nil }
         task = if case .task(let id) = owner { id } else { nil }
-        conversation = if case .conversation(let name, _) = owner { [name.agent, name.key, name.user, name.team] } else { nil }
+        conversation =
+            if case .conversation(let name, _) = owner { [name.agent, name.key, name.user, name.team] } else { nil }
     }
 
     /// Binds a sealed envelope to its row, so that no change of the row gives the file to another owner.

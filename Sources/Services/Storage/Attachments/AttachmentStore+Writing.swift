@@ -86,7 +86,8 @@ extension AttachmentStore {
                 }
                 // The quota now includes this file, and those that were written beside it.
                 try await checkQuota(adding: 0, destination)
-                try await seal(Envelope(reference, of: destination.owner, key: content.key), in: &file, as: reference.id)
+                try await seal(
+                    Envelope(reference, of: destination.owner, key: content.key), in: &file, as: reference.id)
             }
         } catch let duplicate as Duplicate {
             try await keep(duplicate.existing)
@@ -161,7 +162,10 @@ private struct SealingStream {
 
     /// - Parameter piece: nil at the end.
     mutating func add(_ piece: [UInt8]?) {
-        guard let piece else { return hasEnded = true }
+        guard let piece else {
+            hasEnded = true
+            return
+        }
         start += piece.prefix(FileReference.signatureBytes - start.count)
         size += piece.count
         digest.update(piece)

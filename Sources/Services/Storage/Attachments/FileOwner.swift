@@ -47,7 +47,8 @@ extension ClusterState {
 
     /// Whether the attachment's owner is deleted. The file store follows a moment after the state.
     public func hasDeletedOwner(of file: StoredFile) -> Bool {
-        if let digest = FileOwner.conversationDigest(inLabel: file.name).flatMap({ ConversationDigest(bytes: $0[...]) }) {
+        if let digest = FileOwner.conversationDigest(inLabel: file.name).flatMap({ ConversationDigest(bytes: $0[...]) })
+        {
             return file.attachment?.revision ?? 0 < deletionRevision(of: digest)
         }
         return TaskKey(tenant: file.tenant, id: file.name).map(isDeleted) ?? false

@@ -213,7 +213,9 @@ extension DiskFiles {
     }
 
     public func attachmentCountsByKey() async throws(StorageError) -> [String: Int] {
-        try await completeAttachments { _ in true }.reduce(into: [:]) { $0[$1.attachment?.keyID ?? "", default: 0] += 1 }
+        try await completeAttachments { _ in true }.reduce(into: [:]) {
+            $0[$1.attachment?.keyID ?? "", default: 0] += 1
+        }
     }
 
     public func attachments(notSealedWith keyID: String, from firstID: String, limit: Int)
