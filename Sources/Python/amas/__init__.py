@@ -3,6 +3,7 @@
 from ._conversations.history import History
 from ._conversations.turn import UnfinishedTurn
 from ._operations import Selected
+from ._values.files import File
 from ._waits.races import Winner
 from .async_client import AsyncClient, AsyncConversation
 from .checkpoint import Checkpoint, RetryPolicy
@@ -37,6 +38,7 @@ __all__ = [
     "Context",
     "Conversation",
     "Error",
+    "File",
     "History",
     "Interrupted",
     "NonRetryableError",

@@ -67,6 +67,7 @@ class AsyncConversation:
     revoke_tokens = _awaitable(Conversation.revoke_tokens)
     state = _awaitable(Conversation.state)
     history = _awaitable(Conversation.history)
+    turns = _awaitable(Conversation.turns)
     accept_loss = _awaitable(Conversation.accept_loss)
     delete = _awaitable(Conversation.delete)
 
@@ -121,6 +122,8 @@ class AsyncClient:
     journal = _awaitable(Client.journal)
     send = _awaitable(Client.send)
     upload = _awaitable(Client.upload)
+    create_file = _awaitable(Client.create_file)
+    download = _awaitable(Client.download)
 
     def conversation(
         self, agent: str, key: str, *, team: str | None = None, user: str | None = None

@@ -13,11 +13,14 @@ from typing import Any, Literal
 from urllib.parse import urlencode
 
 from ._client import backtests, conversations, events, messages, scores, stored_data, uploads
+from ._client import files as stored_files
 from ._client.base import FINISHED as FINISHED
-from ._client.base import REQUEST_SECONDS, SHORTEST_POLL_SECONDS, task_path
+from ._client.base import REQUEST_SECONDS, SHORTEST_POLL_SECONDS, UPLOAD_SECONDS, task_path
 from ._client.conversations import check_conversation_key as check_conversation_key
 from ._transport.endpoints import within
+from ._transport.new_files import Attachment
 from ._values.encoding import encode
+from ._values.files import MARK, File, FileStore, file_of, restore_files
 from .errors import Error
 
 LONG_POLL_SECONDS: int = 10
@@ -33,6 +36,10 @@ class Task(dict[str, Any]):
     # Set by the client if the value is in the file store.
     _fetch_data: Callable[[], Any] | None = None
     _data: Any = None
+    # Set by the client, so that the task's files can be read.
+    _store: FileStore | None = None
+    # The JSON of the result's data, and the same with a `File` for each reference.
+    _restored: tuple[object, object] = (None, None)
 
     def __reduce__(self) -> tuple[Any, ...]:
         """A copy has no connection, so it takes a large value with it."""
@@ -61,11 +68,19 @@ class Task(dict[str, Any]):
         A large value is downloaded when it is first read.
         """
         if not self._has_file:
-            return (self["result"] or {}).get("data")
+            stored = (self["result"] or {}).get("data")
+            if stored is not self._restored[0]:
+                self._restored = stored, restore_files(stored, self._store)
+            return self._restored[1]
         if self._fetch_data:
             self._data = self._fetch_data()
             self._fetch_data = None
         return self._data
+
+    @property
+    def files(self) -> list[File]:
+        """The files that the task was submitted with. A turn has none here, because its message is private."""
+        return [file_of(reference, self._store) for reference in self.get("files") or ()]
 
     @property
     def _has_file(self) -> bool:
@@ -89,7 +104,15 @@ class TaskFailed(Error):
         return f"{self.task.id} {self.task.status}: {self.task.error}"
 
 
-class Client(backtests.Client, events.Client, messages.Client, scores.Client, stored_data.Client, uploads.Client):
+class Client(
+    backtests.Client,
+    events.Client,
+    stored_files.Client,
+    messages.Client,
+    scores.Client,
+    stored_data.Client,
+    uploads.Client,
+):
     """Safe to share between threads.
 
     `url` is one endpoint, a comma-separated list or a sequence; the default is AMAS_URL. `token` defaults to
@@ -110,10 +133,21 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
         task_type: str,
         parameters: Mapping[str, object] | None = None,
         *,
+        files: Iterable[Attachment] | None = None,
         idempotency_key: str | None = None,
         **fields: object,
     ) -> Task:
-        """Creates a task once, however often the request is repeated. `fields` are those of POST /api/v1/tasks."""
+        """Creates a task once, however often the request is repeated.
+
+        Args:
+            task_type: The agent or the type of task.
+            parameters: The agent's `ctx.parameters`.
+            files: The agent's `ctx.files`. Each is a path, a `File`, `upload:ID`, `(name, content)` or
+                `(name, content, media_type)`. The content is bytes or a path.
+            idempotency_key: With the same key, a later call returns the same task.
+            fields: The other fields of POST /api/v1/tasks.
+        """
+        fields |= self._attach("/files", files)
         return self._submit(task_type, parameters, fields, idempotency_key, wait=0)
 
     def run(
@@ -122,12 +156,14 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
         task_type: str,
         parameters: Mapping[str, object] | None = None,
         *,
+        files: Iterable[Attachment] | None = None,
         timeout: float = math.inf,
         idempotency_key: str | None = None,
         **fields: object,
     ) -> Task:
-        """Submits a task and waits for it. Raises `TaskFailed` unless it completes."""
+        """Submits a task as `submit` does, and waits for it. Raises `TaskFailed` unless it completes."""
         deadline = time.monotonic() + timeout
+        fields |= self._attach("/files", files)
         task = self._submit(task_type, parameters, fields, idempotency_key, wait=_poll_seconds(deadline))
         return self._completed(task, deadline)
 
@@ -139,16 +175,16 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
         """Returns the task as it is now, without waiting for it to finish."""
         return self._get(task_id, wait=0)
 
-    def tasks(self, /, *, tags: Iterable[str] = (), limit: int = 100, **filters: object) -> list[dict[str, Any]]:
+    def tasks(self, /, *, tags: Iterable[str] = (), limit: int = 100, **filters: object) -> list[Task]:
         """The newest tasks that have all the `tags`. `filters` are those of GET /api/v1/tasks, such as `agent`."""
         query = {name: _query_text(value) for name, value in filters.items() if value is not None}
         if wanted := ",".join([tags] if isinstance(tags, str) else tags):
             query["tag"] = wanted
-        tasks: list[dict[str, Any]] = []
+        tasks: list[Task] = []
         while len(tasks) < limit:
             count = min(limit - len(tasks), TASKS_PER_PAGE)
             page = self._read(f"/tasks?{urlencode({'consistency': 'strong', 'limit': count, **query})}")
-            tasks += page["tasks"]
+            tasks += map(self._task_of, page["tasks"])
             if not page["next_cursor"]:
                 break
             query.pop("offset", None)
@@ -255,7 +291,7 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
         wait: int,
     ) -> Task:
         body = encode({"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields})
-        return self._call("POST", "/tasks", body, {"Idempotency-Key": key or uuid.uuid4().hex}, wait)
+        return self._call("POST", "/tasks", body, {"Idempotency-Key": key or uuid.uuid4().hex}, wait, "files" in fields)
 
     def _completed(self, task: Task, deadline: float) -> Task:
         if not task.finished:
@@ -272,14 +308,23 @@ class Client(backtests.Client, events.Client, messages.Client, scores.Client, st
         body = encode({name: value for name, value in fields.items() if value is not None})
         return self._call("POST", f"{task_path(task_id)}/{action}", body, {"Idempotency-Key": uuid.uuid4().hex}, 0)
 
-    def _call(self, method: str, path: str, body: bytes, headers: dict[str, str], wait: int) -> Task:
-        if preferences := self._preferences + ([f"wait={wait}"] if wait else []):
+    def _call(
+        self, method: str, path: str, body: bytes, headers: dict[str, str], wait: int, has_files: bool = False
+    ) -> Task:
+        # The node may copy files. A load balancer allows a request with `wait` the time for that.
+        names_files = has_files or MARK in body
+        if preferences := self._preferences + ([f"wait={wait}"] if wait or names_files else []):
             headers["Prefer"] = ", ".join(preferences)
         retry = within(self._retry_seconds + wait)
-        response = self._transport.call(method, path, body, headers, timeout=REQUEST_SECONDS + wait, retry=retry)
+        timeout = (UPLOAD_SECONDS if names_files else REQUEST_SECONDS) + wait
+        response = self._transport.call(method, path, body, headers, timeout=timeout, retry=retry)
         if not isinstance(response, dict) or "task_id" not in response:
             raise Error("the response is not a task; check that the URL is that of an AMAS cluster")
-        task = Task(response)
+        return self._task_of(response)
+
+    def _task_of(self, document: dict[str, Any]) -> Task:
+        task = Task(document)
+        task._store = self._files
         if task._has_file:
             task._fetch_data = functools.partial(self.data, task.id)
         return task
@@ -291,9 +336,25 @@ class Conversation(conversations.Conversation):
     _client: Client
 
     def send(
-        self, /, value: object, *, if_busy: IfBusy = "queue", idempotency_key: str | None = None, **fields: object
+        self,
+        /,
+        value: object,
+        *,
+        files: Iterable[Attachment] | None = None,
+        if_busy: IfBusy = "queue",
+        idempotency_key: str | None = None,
+        **fields: object,
     ) -> Task:
-        """Adds a turn once, however often the request is repeated. `fields` are a task's optional fields."""
+        """Adds a turn once, however often the request is repeated.
+
+        Args:
+            value: The agent's `ctx.message`.
+            files: The agent's `ctx.files`, as for `Client.submit`. They belong to the conversation.
+            if_busy: What happens if an earlier turn has not finished.
+            idempotency_key: With the same key, a later call returns the same turn.
+            fields: A task's optional fields.
+        """
+        fields |= self._client._attach(self._path("/files"), files)
         return self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, wait=0)
 
     def ask(
@@ -301,6 +362,7 @@ class Conversation(conversations.Conversation):
         /,
         value: object,
         *,
+        files: Iterable[Attachment] | None = None,
         timeout: float = math.inf,
         if_busy: IfBusy = "queue",
         idempotency_key: str | None = None,
@@ -308,12 +370,13 @@ class Conversation(conversations.Conversation):
     ) -> Any:
         """Sends a message, and returns what the agent returns. Raises `TaskFailed` unless the turn completes."""
         deadline = time.monotonic() + timeout
+        fields |= self._client._attach(self._path("/files"), files)
         task = self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, _poll_seconds(deadline))
         return self._client._completed(task, deadline).data
 
     def _send(self, message: dict[str, object], key: str | None, wait: int) -> Task:
         headers = {"Idempotency-Key": key or uuid.uuid4().hex}
-        return self._client._call("POST", self._path("/messages"), encode(message), headers, wait)
+        return self._client._call("POST", self._path("/messages"), encode(message), headers, wait, "files" in message)
 
 
 def _query_text(value: object) -> str:

@@ -30,9 +30,11 @@ from ._replay import cancellation
 from ._replay.current import Inside, current_branch, is_on_event_loop
 from ._replay.paths import UNKNOWN
 from ._replay.tree import Branch, Call
-from ._transport import uploads
 from ._transport.lease import Lease
+from ._transport.lease_files import LeaseFiles
+from ._transport.new_files import Attachment, Source, new_file
 from ._values.encoding import clean
+from ._values.files import File, file_of, read_from, restore_files, write_atomically
 from ._waits import approvals, operations
 from ._waits.conditions import When, seconds_of
 from ._waits.operations import Operations
@@ -41,7 +43,7 @@ from ._worker import proxy
 from ._worker.tool_calls import PublicTools, ToolCall, describing
 from .checkpoint import AS_CALLED, Checkpoint, FrameworkCheckpoint, Key, RecordedAs
 from .client import Task
-from .errors import Interrupted, NonRetryableError
+from .errors import Error, Interrupted, NonRetryableError
 
 Arguments = ParamSpec("Arguments")
 Value = TypeVar("Value")
@@ -67,6 +69,7 @@ class Context(Opaque):
         self._steps: Steps = self._backtest or Steps(attempt, executor)
         self._operations: Operations = Operations(attempt, self._steps)
         self._patches: Patches = Patches(attempt)
+        self._files: LeaseFiles = LeaseFiles(lease)
         self.version: str | None = lease.version
         self.task_id: str = job["task_id"]
         self.parent_id: str | None = job.get("parent_id")
@@ -78,8 +81,8 @@ class Context(Opaque):
         self.task_type: str = job["task_type"]
         self.target: str | None = job["target"]
         self.created_by: str = job["created_by"]
-        self.parameters: dict[str, Any] = job["parameters"]
-        self.inputs: dict[str, Any] = job["inputs"]
+        self.parameters: dict[str, Any] = restore_files(job["parameters"])
+        self.inputs: dict[str, Any] = restore_files(job["inputs"])
         self.prompt: str = job["prompt"]
         self.model: str = job["model"]
         self.deadline: str | None = job["deadline"]
@@ -95,6 +98,8 @@ class Context(Opaque):
         # The arguments by which a backtest finds the record of a tool's call.
         self._tool_keys: Mapping[str, Iterable[str]] = {}
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
+        # The files that came with the task, or with the message of a turn.
+        self.files: list[File] = self._turn.files if self._turn else [file_of(each) for each in job.get("files") or ()]
 
     @property
     def message(self) -> Any:
@@ -411,13 +416,14 @@ class Context(Opaque):
         parameters: Mapping[str, object] | None = None,
         *,
         detached: bool = False,
+        files: Iterable[Attachment] | None = None,
         **fields: object,
     ) -> str:
         """Starts a child task once, and returns its ID. `fields` are those of POST /api/v1/tasks.
 
-        A detached child is not cancelled with this task.
+        A detached child is not cancelled with this task. `files` are as for `Client.submit`.
         """
-        return self._operations.run(operations.spawn(task_type, parameters, detached, fields), _caller(1))
+        return self._operations.run(operations.spawn(task_type, parameters, detached, files, fields), _caller(1))
 
     def aspawn(
         self,
@@ -425,19 +431,24 @@ class Context(Opaque):
         parameters: Mapping[str, object] | None = None,
         *,
         detached: bool = False,
+        files: Iterable[Attachment] | None = None,
         **fields: object,
     ) -> Coroutine[Any, Any, str]:
-        return self._operations.run_async(operations.spawn(task_type, parameters, detached, fields), _caller(1))
+        return self._operations.run_async(operations.spawn(task_type, parameters, detached, files, fields), _caller(1))
 
-    def send_to_conversation(self, value: object, **fields: object) -> str:
+    def send_to_conversation(
+        self, value: object, *, files: Iterable[Attachment] | None = None, **fields: object
+    ) -> str:
         """In a descendant of a turn, sends a message to that conversation once, and returns the new turn's ID.
 
-        The turn is a detached child of this task.
+        The turn is a detached child of this task. `files` are as for `Client.submit`.
         """
-        return self._operations.run(operations.send_to_conversation(value, fields), _caller(1))
+        return self._operations.run(operations.send_to_conversation(value, files, fields), _caller(1))
 
-    def asend_to_conversation(self, value: object, **fields: object) -> Coroutine[Any, Any, str]:
-        return self._operations.run_async(operations.send_to_conversation(value, fields), _caller(1))
+    def asend_to_conversation(
+        self, value: object, *, files: Iterable[Attachment] | None = None, **fields: object
+    ) -> Coroutine[Any, Any, str]:
+        return self._operations.run_async(operations.send_to_conversation(value, files, fields), _caller(1))
 
     def cancel(self, child: str) -> None:
         """Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does."""
@@ -453,22 +464,41 @@ class Context(Opaque):
     def ajoin(self, children: Iterable[str]) -> Coroutine[Any, Any, list[Task]]:
         return self._operations.run_async(operations.join(children), _caller(1))
 
+    def create_file(self, source: Source, *, name: str | None = None, media_type: str | None = None) -> File:
+        """Stores a file that belongs to this task's conversation, or else to its root task.
+
+        It is not a checkpoint, but the same content, name and type give the same file in every attempt. Call it inside
+        the checkpoint that produces the content, so that a replay needs neither the content nor the upload.
+
+        Args:
+            source: A path, which is streamed, or bytes.
+            name: The default is that of the path. Bytes need one.
+            media_type: The default follows from the first bytes or the name.
+        """
+        return self._files.create(new_file(source, name, media_type))
+
+    async def acreate_file(self, source: Source, *, name: str | None = None, media_type: str | None = None) -> File:
+        """`create_file` without blocking the event loop."""
+        return await asyncio.to_thread(self._files.create, new_file(source, name, media_type))
+
+    def download(self, file: File) -> bytes:
+        """`File.read` for a plain thread, which does not know its task.
+
+        Args:
+            file: A file of this task's conversation or root task.
+        """
+        return read_from(self._files, file)
+
     def read_upload(self, upload: str | None = None) -> bytes:
         """The bytes of an `upload:ID` in the task's target or parameters. The default is the target."""
         buffer = io.BytesIO()
-        uploads.download(self._lease, self._upload_or_target(upload), buffer)
+        self._files.download_upload(self._upload_or_target(upload), buffer)
         return buffer.getvalue()
 
     def download_upload(self, path: str | os.PathLike[str], upload: str | None = None) -> Path:
         """Like `read_upload`, but streams to a file, which appears only when its digest has been checked."""
-        path = Path(path)
-        partial = path.with_name(f".amas-{uuid.uuid4().hex}")
-        try:
-            with partial.open("xb") as file:
-                uploads.download(self._lease, self._upload_or_target(upload), file)
-            return partial.replace(path)
-        finally:
-            partial.unlink(missing_ok=True)
+        download = functools.partial(self._files.download_upload, self._upload_or_target(upload))
+        return write_atomically(Path(path), download)
 
     def _new_race(self, name: str | Checkpoint, contestants: Mapping[str, Callable[[], object]]) -> Race:
         options = name if isinstance(name, Checkpoint) else Checkpoint(name)
@@ -520,6 +550,19 @@ def current() -> Context:
     if not isinstance(context := attempt.context, Context):
         raise Interrupted(attempt.lease.end_reason)
     return context
+
+
+def _files_of_agent() -> LeaseFiles:
+    branch = current_branch()
+    if branch is None or branch.is_shared:
+        raise Error(
+            "this amas.File has no connection outside of an agent, or in a plain thread; "
+            "call client.download(file) or ctx.download(file)"
+        )
+    return LeaseFiles(attempt_of(branch).lease)
+
+
+File._store_of_agent = _files_of_agent
 
 
 def _as_time(epoch_seconds: object) -> datetime.datetime:

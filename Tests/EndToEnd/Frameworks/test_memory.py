@@ -74,7 +74,9 @@ def test_a_failed_turn_does_not_make_the_later_ones_fail(converse, model):
     async def agent(ctx):
         if ctx.message == "Forbidden.":
             raise amas.NonRetryableError("a guardrail")
-        return await with_openai(ctx, lambda _: "x" * (400 << 10))
+        reply = await with_openai(ctx, lambda _: "x" * (400 << 10))
+        if ctx.message == LOOK:
+            ctx.state["reply"] = reply
 
     chat = converse(agent, interrupt=False)
     assert "too large" in chat.send(LOOK).error

@@ -327,7 +327,7 @@ def test_limits_and_misuse_name_their_cause(converse):
     largest = "x" * ((64 << 10) - len('{"a":""}'))
     actions = {
         "the limit is 64 KiB": lambda ctx: ctx.state.update(a=largest + "x"),
-        "the limit is 768 KiB": lambda ctx: ctx.history.extend([largest] * 13),
+        "the limit is 768 KiB": lambda ctx: ctx.history.extend(["x" * 200] * 4096),
         "the limit is 4096": lambda ctx: ctx.history.extend(range(4097)),
         "ctx.state cannot be stored": lambda ctx: ctx.state.update(a=object()),
         "ctx.history cannot be stored": lambda ctx: ctx.history.append(float("nan")),

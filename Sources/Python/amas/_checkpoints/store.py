@@ -15,7 +15,7 @@ from .._replay.history import ATTACHMENT_PREFIX
 from .._replay.tree import Call
 from .._transport.flushes import Writing, run_blocking
 from .._transport.lease import DOWNLOAD_SECONDS, NoRoomForChild, check_size
-from .._values import conversion, exceptions
+from .._values import conversion, exceptions, files
 from .._values.annotations import return_annotation
 from .._values.encoding import clean, decode_large, encode, encode_large, is_small
 from ..checkpoint import FrameworkCheckpoint, Settled
@@ -149,7 +149,7 @@ class Store:
         if entry.once == "settled":
             return self._settled_value(call, stored)
         if not (entry.identity and entry.identity.is_typed):
-            return stored
+            return files.restore_files(stored)
         try:
             return conversion.from_typed_json(stored, _annotation(call))
         except Exception as error:
@@ -233,7 +233,10 @@ class Store:
         encoded = _plain(value) if call.options.returns is None else None
         if encoded is not None:
             check_size(encoded, subject)
-            return encoded, value if type(value) in _UNCHANGED_TYPES else decode_large(encoded)
+            if type(value) in _UNCHANGED_TYPES:
+                return encoded, value
+            decoded = decode_large(encoded)
+            return encoded, files.restore_files(decoded) if files.MARK in encoded else decoded
         try:
             annotation = _annotation(call)
             encoded = encode_large(conversion.to_typed_json(value, annotation))

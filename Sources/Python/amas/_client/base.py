@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import quote
 
+from .._transport.client_files import ClientFiles
 from .._transport.endpoints import Transport, within
 from .._values.encoding import encode
 
@@ -28,6 +29,7 @@ class Client:
     ) -> None:
         self._transport: Transport = Transport(url, token, tls)
         self._retry_seconds: float = retry_seconds
+        self._files: ClientFiles = ClientFiles(self._transport, retry_seconds)
         self._preferences: list[str] = ["return=minimal"] if minimal else []
 
     def close(self) -> None:

@@ -1,15 +1,18 @@
-"""The state, the history and the tokens of a conversation."""
+"""The state, the history, the turns and the tokens of a conversation."""
 
 from typing import Any
 from urllib.parse import quote, urlencode
 
 from .._transport.endpoints import within
 from .._values.encoding import encode
-from ..errors import APIError
+from .._values.files import restore_files
+from .._values.moved_items import original_item
+from ..errors import AccessDenied, APIError
 from . import base
 from .base import REQUEST_SECONDS
 
 HISTORY_PAGE_ITEMS: int = 500
+TURNS_PER_PAGE: int = 100
 CONVERSATION_KEY_BYTES: int = 256
 
 
@@ -24,10 +27,13 @@ class Conversation:
 
     def state(self) -> dict[str, Any]:
         """The JSON of the state after the last completed turn. It is empty if the conversation does not exist."""
-        return dict(self._read("").get("state") or {})
+        return dict(restore_files(self._read("").get("state") or {}, self._client._files))
 
     def history(self, last: int | None = None) -> list[Any]:
-        """The JSON of all items or of the `last` ones, oldest first. It is empty if the conversation does not exist."""
+        """The JSON of all items or of the `last` ones, oldest first. It is empty if the conversation does not exist.
+
+        An item that has moved to a file is not redacted, so without the permission `queue:work` it stays a wrapper.
+        """
         if last is not None and last < 0:
             raise ValueError(f"last is {last}; it must be at least 0")
         items: list[Any] = []
@@ -40,7 +46,22 @@ class Conversation:
             start = page["start"] + len(page["items"])
             if start >= page["length"]:
                 break
-        return items[:last]
+        return [self._readable_item(item) for item in items[:last]]
+
+    def turns(self, limit: int = 100) -> list[dict[str, Any]]:
+        """The newest turns first, each with its `number`, `task_id`, `sender`, `message` and `files`.
+
+        Args:
+            limit: The highest number of turns to return.
+        """
+        turns: list[dict[str, Any]] = []
+        while len(turns) < limit:
+            before = {"before": turns[-1]["number"]} if turns else {}
+            page = self._read("/turns", limit=min(limit - len(turns), TURNS_PER_PAGE), **before).get("turns")
+            if not page:
+                break
+            turns += [{"files": [], **turn} for turn in restore_files(page, self._client._files)]
+        return turns
 
     def accept_loss(self) -> None:
         """Lets a conversation whose turns fail with `state_lost` continue from the state that is left."""
@@ -51,12 +72,21 @@ class Conversation:
         self._request("DELETE", self._path(""))
 
     def token(self, /, seconds: int = 3_600, **limits: float) -> str:
-        """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`."""
+        """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`.
+
+        The token can upload only with the limit `file_megabytes`, which is the sum of its files.
+        """
         return str(self._post_name("/auth/conversation-tokens", seconds=seconds, **limits)["token"])
 
     def revoke_tokens(self) -> None:
         """Ends all tokens of this conversation, and their open streams. Their turns go on."""
         self._post_name("/auth/conversation-tokens/revoke")
+
+    def _readable_item(self, item: object) -> Any:
+        try:
+            return original_item(item, self._client._files)
+        except AccessDenied:
+            return restore_files(item, self._client._files)
 
     def _post_name(self, path: str, **fields: object) -> Any:
         body = encode({"agent": self.agent, "key": self.key, **self._owner, **fields})

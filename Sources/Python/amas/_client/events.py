@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 from .._transport.abandonment import check_not_abandoned
 from .._transport.endpoints import CONNECTION_ERRORS, within
 from .._transport.events import parse_events, read_lines
+from .._values.files import TYPE, restore_files
 from ..streams import AsyncStream, Pages, Stream
 from . import base
 from .base import FINISHED, SHORTEST_POLL_SECONDS, task_path
@@ -60,7 +61,8 @@ class Client(base.Client):
             response = self._transport.stream(path, headers, timeout=ITEMS_IDLE_SECONDS, retry=retry)
             with response, contextlib.suppress(*CONNECTION_ERRORS):
                 for message in parse_events(read_lines(response)):
-                    page = json.loads(message.get("data", "{}"))
+                    data = message.get("data", "{}")
+                    page = restore_files(json.loads(data), self._files) if TYPE in data else json.loads(data)
                     cursor = page.get("cursor", cursor)
                     yield page
                     if "status" in page:

@@ -5,8 +5,9 @@ import uuid
 
 from .._transport.endpoints import within
 from .._values.encoding import encode
+from .._values.files import MARK
 from . import base
-from .base import REQUEST_SECONDS, task_path
+from .base import REQUEST_SECONDS, UPLOAD_SECONDS, task_path
 
 
 class Client(base.Client):
@@ -15,7 +16,9 @@ class Client(base.Client):
         path = f"{task_path(task_id)}/messages"
         body = encode({"topic": topic, "value": value})
         headers = {"Idempotency-Key": idempotency_key or uuid.uuid4().hex}
-        self._transport.call("POST", path, body, headers, timeout=REQUEST_SECONDS, retry=within(self._retry_seconds))
+        # The node may have to copy a file.
+        timeout = UPLOAD_SECONDS if MARK in body else REQUEST_SECONDS
+        self._transport.call("POST", path, body, headers, timeout=timeout, retry=within(self._retry_seconds))
 
     async def asend(self, task_id: str, topic: str, value: object, idempotency_key: str | None = None) -> None:
         """`send` for `await`. It runs in the default executor of the event loop."""

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from typing import Any
 from urllib.parse import urlencode
 
+from .._values.files import restore_files
 from . import base
 from .base import task_path
 
@@ -12,7 +13,7 @@ class Client(base.Client):
     def data(self, task_id: str, *, step: str | None = None) -> Any:
         """What a worker's agent returned, whatever its size. A plan of several steps needs `step`."""
         query = urlencode({"consistency": "strong"} | ({"step": step} if step else {}))
-        return self._read(f"{task_path(task_id)}/data?{query}")
+        return restore_files(self._read(f"{task_path(task_id)}/data?{query}"), self._files)
 
     def journal(self, task_id: str, *, kinds: Iterable[str] = ()) -> list[dict[str, Any]]:
         """The entries of the task's journal, oldest first. A model call has its `prompt` and its `tools` in place."""

@@ -3,7 +3,7 @@
 import json
 import threading
 from concurrent.futures import Executor
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from .._checkpoints.attempt import Attempt
@@ -11,6 +11,7 @@ from .._replay.history import ATTACHMENT_PREFIX
 from .._transport.endpoints import log
 from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.encoding import encode
+from .._values.files import File, file_of, restore_files
 from ..errors import NonRetryableError
 from . import unfinished_runs
 from .history import History
@@ -35,6 +36,8 @@ class UnfinishedTurn:
     checkpoints: dict[str, Any]
     # How many further values were too large or too many for the cluster to keep.
     omitted_checkpoints: int
+    # The files that came with the message.
+    files: list[File] = field(default_factory=list)
 
 
 class FrameworkMemory(Protocol):
@@ -53,7 +56,8 @@ class Turn:
         self.key: str = start["key"]
         self.number: int = start["turn"]
         self.sender: str = start["sender"]
-        self.message: Any = start["message"]
+        self.message: Any = restore_files(start["message"])
+        self.files: list[File] = _files_of(start)
         self.unfinished: list[UnfinishedTurn] = [_unfinished(turn) for turn in start["unfinished_turns"]]
         self.history: History = History(attempt, executor, start["history_length"], opening.get("history_tail", []))
         # They commit with this turn even if it starts no run.
@@ -73,25 +77,32 @@ class Turn:
             run.write_history()
         if self.memory:
             self.memory.write_history()
-        change = self.history._change()
-        if (count := len(change["append"])) > CHANGE_ITEMS:
+        if (count := len(self.history._added)) > CHANGE_ITEMS:
             raise NonRetryableError(f"the turn writes {count} items to ctx.history; the limit is {CHANGE_ITEMS}")
         state = self._unknown.dump(self.state)
         self._unknown.warn_of_dropped(SUBJECT)
         _check_size(state, STATE_BYTES, SUBJECT, "Keep what grows in ctx.history.")
-        if state != self._first_state:
+        has_new_state = state != self._first_state
+        change = self.history._change(CHANGE_BYTES - (len(b',"state":' + state) if has_new_state else 0))
+        if has_new_state:
             change["state"] = json.loads(state)
-        remedy = "Store large data elsewhere and keep a reference."
+        remedy = "Write fewer items, or store large data elsewhere and keep a reference."
         _check_size(encode(change), CHANGE_BYTES, "the turn's change to ctx.state and ctx.history", remedy)
         return change
 
 
 def _unfinished(turn: dict[str, Any]) -> UnfinishedTurn:
     entries = (entry for entry in turn["checkpoints"] if not entry["name"].startswith(ATTACHMENT_PREFIX))
-    checkpoints = {entry["name"]: entry["value"] for entry in entries}
+    checkpoints = {entry["name"]: restore_files(entry["value"]) for entry in entries}
+    message = restore_files(turn["message"])
+    omitted = turn["omitted_checkpoints"]
     return UnfinishedTurn(
-        turn["task_id"], turn["status"], turn["sender"], turn["message"], checkpoints, turn["omitted_checkpoints"]
+        turn["task_id"], turn["status"], turn["sender"], message, checkpoints, omitted, _files_of(turn)
     )
+
+
+def _files_of(turn: dict[str, Any]) -> list[File]:
+    return [file_of(reference) for reference in turn.get("files") or ()]
 
 
 def _recovered_runs(turns: list[dict[str, Any]]) -> list[dict[str, Any]]:

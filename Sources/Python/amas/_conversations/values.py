@@ -11,6 +11,7 @@ from typing import Any
 
 from .._values.conversion import PAIRS, TAG, _is_user_class, from_typed_json, to_typed_json
 from .._values.encoding import encode
+from .._values.files import MARK, File, file_of, is_reference, reference_of
 from ..errors import NonRetryableError
 
 _COLLECTIONS: dict[str, Any] = {kind.__name__: kind for kind in (tuple, set, frozenset, collections.deque)}
@@ -25,7 +26,7 @@ def dump(value: object, subject: str) -> bytes:
 
 def load(stored: bytes, subject: str) -> Any:
     try:
-        return _from_json(json.loads(stored)) if TAG.encode() in stored else json.loads(stored)
+        return _from_json(json.loads(stored)) if TAG.encode() in stored or MARK in stored else json.loads(stored)
     except Exception as error:
         raise NonRetryableError(f"{subject} cannot be restored: {error}") from None
 
@@ -35,6 +36,8 @@ def _to_json(value: Any, is_key: bool = False) -> Any:
     kind = type(value)
     if value is None or kind in (str, int, float, bool):
         return value
+    if isinstance(value, File):
+        return reference_of(value)
     if _is_user_class(kind):
         name = f"{kind.__module__}:{kind.__qualname__}"
         _class_named(name)
@@ -58,6 +61,8 @@ def _from_json(stored: Any) -> Any:
         return [_from_json(item) for item in stored]
     if not isinstance(stored, dict):
         return stored
+    if is_reference(stored):
+        return file_of(stored)
     if TAG not in stored:
         return {key: _from_json(item) for key, item in stored.items()}
     name = stored[TAG]

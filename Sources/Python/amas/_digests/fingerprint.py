@@ -14,6 +14,7 @@ import zlib
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from .._values.files import File
 from .frameworks import is_run_config
 from .prefixes import PrefixCache, is_history, is_text_record, plain_items
 
@@ -255,6 +256,8 @@ def scalar(value: Any) -> str | None:
         return text_token(value)
     if isinstance(value, bytes):
         return _bytes_token(value)
+    if isinstance(value, File):
+        return f"file {value.id}"
     return f"value {value}" if isinstance(value, _PRINTABLE) else None
 
 

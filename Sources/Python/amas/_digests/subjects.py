@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Any
 
+from .._values.files import File
 from .fingerprint import MUTATED, Opaque, attributes_of, scalar, text_token
 from .frameworks import has_message_id
 from .prefixes import PrefixCache, is_history, is_text_record, plain_items
@@ -106,6 +107,8 @@ def _tokens(value: Any, is_whole: bool) -> Iterator[str]:
 def _fields(value: Any) -> Iterator[tuple[object, object]]:
     if isinstance(value, str | int):
         yield "", value
+    elif isinstance(value, File):
+        yield "id", value.id
     elif isinstance(value, dict):
         yield from sorted(islice(value.items(), MOST_ITEMS), key=lambda item: scalar(item[0]) or "")
     elif is_record(value):

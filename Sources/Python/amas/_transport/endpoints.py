@@ -256,6 +256,11 @@ class Transport:
     def has_alternatives(self) -> bool:
         return len(self._endpoints) > 1
 
+    @property
+    def needs_model_proxy(self) -> bool:
+        """Whether all model calls must pass the worker's loopback server."""
+        return self.has_alternatives
+
     def close(self) -> None:
         for endpoint in self._endpoints:
             endpoint.close()

@@ -22,6 +22,7 @@ from typing import Any
 
 from .annotations import Member, members
 from .encoding import decode_large, is_small, long_conversion
+from .files import File, file_of, is_reference, reference_of
 
 TAG: str = "$type"
 # A dictionary whose keys are not all strings is stored as a list of pairs.
@@ -61,6 +62,8 @@ def to_plain_json(value: Any) -> Any:
     """For a result, which is not converted back."""
     if value is None or type(value) in _NATIVE:
         return value
+    if isinstance(value, File):
+        return reference_of(value)
     if isinstance(value, enum.Enum):
         return to_plain_json(value.value)
     if _is_model(type(value)):
@@ -109,6 +112,8 @@ def default_of(kind: Any, name: str) -> object:
 def _encode(value: Any, allowed: list[Member]) -> Any:
     if value is None:
         return None
+    if isinstance(value, File):
+        return reference_of(value)
     kind = _class_to_store(value, allowed)
     own = _narrow(allowed, kind)
     payload: Any
@@ -130,6 +135,8 @@ def _encode(value: Any, allowed: list[Member]) -> Any:
         payload = value if type(value) is kind else json.loads(json.dumps(value))
     else:
         payload = [_encode(item, _item(own, index)) for index, item in enumerate(value)]
+    if kind is dict and is_reference(payload):
+        return payload
     is_implied = _implied_class(payload, allowed) is kind and not (isinstance(payload, dict) and TAG in payload)
     return payload if is_implied else {TAG: kind.__qualname__, "value": payload}
 
@@ -137,6 +144,8 @@ def _encode(value: Any, allowed: list[Member]) -> Any:
 def _decode(stored: Any, allowed: list[Member]) -> Any:
     if stored is None:
         return None
+    if isinstance(stored, File) or is_reference(stored):
+        return file_of(stored)
     kind: Any
     if isinstance(stored, dict) and TAG in stored:
         kind = dict if stored[TAG] == PAIRS else _class_named(stored[TAG], allowed)
@@ -292,7 +301,7 @@ def _generic_origin(kind: type) -> object:
 def _load_model(kind: Any, stored: object) -> object:
     options = {"by_name": True, "by_alias": False} if _validates_by_name(kind) else {}
     with contextlib.nullcontext() if is_small(stored) else long_conversion():
-        encoded = json.dumps(stored)
+        encoded = json.dumps(stored, default=reference_of)
     return decode_large(encoded, functools.partial(kind.model_validate_json, **options))
 
 

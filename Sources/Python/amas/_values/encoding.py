@@ -8,6 +8,8 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from .files import File, reference_of
+
 SMALL_VALUE_ITEMS: int = 100
 SMALL_TEXT_LENGTH: int = 16 << 10
 LARGE_JSON_BYTES: int = 2 << 20
@@ -15,7 +17,9 @@ LARGE_JSON_BYTES: int = 2 << 20
 PAUSE_SECONDS: float = 0.05
 # By process, because a forked one would inherit a held lock.
 _conversion_locks: "dict[int, threading.RLock]" = {}
-_ENCODER: json.JSONEncoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+_ENCODER: json.JSONEncoder = json.JSONEncoder(
+    ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=reference_of
+)
 
 
 def encode(value: object) -> bytes:
@@ -54,7 +58,7 @@ def is_small(value: object) -> bool:
         elif isinstance(item, str):
             if len(item) > SMALL_TEXT_LENGTH:
                 return False
-        elif not isinstance(item, int | float | None):
+        elif not isinstance(item, int | float | File | None):
             return False
     return True
 

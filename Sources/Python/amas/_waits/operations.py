@@ -4,6 +4,7 @@ Each is a generator that yields its calls and gets their values, so that the syn
 """
 
 import contextlib
+import hashlib
 import json
 from collections.abc import Callable, Coroutine, Generator, Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -17,8 +18,11 @@ from .._operations import Selected
 from .._replay.current import is_on_event_loop
 from .._replay.tree import Branch, Call
 from .._transport.lease import DOWNLOAD_SECONDS
+from .._transport.lease_files import LeaseFiles
+from .._transport.new_files import Attachment, NewFile, attachments_of
 from .._values.conversion import to_plain_json
 from .._values.encoding import clean
+from .._values.files import restore_files
 from ..checkpoint import AS_CALLED, Checkpoint, RecordedAs
 from ..client import FINISHED, Task
 from ..errors import NonRetryableError, Rejected
@@ -50,7 +54,7 @@ class _ReadChildren:
     ids: list[str]
 
 
-Request = _WaitFor | _ReadChildren | NewChild | NewTurn | CancelledChild
+Request = _WaitFor | _ReadChildren | NewFile | NewChild | NewTurn | CancelledChild
 Operation = Generator[Request, Any, Value]
 
 
@@ -60,7 +64,7 @@ def delay(when: When) -> Operation[None]:
 
 def receive(topic: str, timeout: When | None) -> Operation[Any]:
     outcome = yield _WaitFor("receive", conditions_of([topic], (), timeout))
-    return outcome.get("value")
+    return restore_files(outcome.get("value"))
 
 
 def select(topics: Iterable[str], children: Iterable[str], timeout: When | None) -> Operation[Selected]:
@@ -70,7 +74,7 @@ def select(topics: Iterable[str], children: Iterable[str], timeout: When | None)
     while True:
         outcome = yield _WaitFor("select", conditions)
         if outcome["kind"] == "message":
-            return Selected("message", outcome["topic"], outcome["value"], outcome["sent_by"])
+            return Selected("message", outcome["topic"], restore_files(outcome["value"]), outcome["sent_by"])
         if outcome["kind"] == "timeout":
             return Selected("timeout")
         if finished := (yield from _read_finished([outcome["task_id"]])):
@@ -95,19 +99,39 @@ def approval(
 
 
 def spawn(
-    task_type: str, parameters: Mapping[str, object] | None, detached: bool, fields: Mapping[str, object]
+    task_type: str,
+    parameters: Mapping[str, object] | None,
+    detached: bool,
+    files: Iterable[Attachment] | None,
+    fields: Mapping[str, object],
 ) -> Operation[str]:
     with _converting(f"the child of type {task_type!r}"):
         task = _as_json({"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields})
+    task |= yield from _attach(files)
     value = yield NewChild(task, detached)
     return str(value["task_id"])
 
 
-def send_to_conversation(value: object, fields: Mapping[str, object]) -> Operation[str]:
+def send_to_conversation(
+    value: object, files: Iterable[Attachment] | None, fields: Mapping[str, object]
+) -> Operation[str]:
     with _converting("the message to the conversation"):
         message = _as_json({**fields, "value": value})
+    message |= yield from _attach(files)
     turn = yield NewTurn(message)
     return str(turn["task_id"])
+
+
+def _attach(files: Iterable[Attachment] | None) -> Operation[dict[str, Any]]:
+    """Each upload is a checkpoint, because the worker of a replay may lack the local file."""
+    try:
+        attachments = attachments_of(files)
+    except (TypeError, ValueError) as error:
+        raise NonRetryableError(str(error)) from None
+    stored = []
+    for each in attachments:
+        stored.append((yield each) if isinstance(each, NewFile) else each)
+    return {"files": _as_json(stored)} if stored else {}
 
 
 @contextlib.contextmanager
@@ -166,6 +190,7 @@ class Operations:
         self.waits: Waits = Waits(attempt, steps)
         self._attempt: Attempt = attempt
         self._steps: Steps = steps
+        self._files: LeaseFiles = LeaseFiles(attempt.lease)
 
     def run(self, operation: Operation[Value], site: Site) -> Value:
         value: object = None
@@ -204,6 +229,8 @@ class Operations:
             return self.waits.run(call, request.conditions, stack)
         if isinstance(request, _ReadChildren):
             return self._steps.run(call, lambda: self._read(request.ids))
+        if isinstance(request, NewFile):
+            return self._steps.run(call, lambda: self._files.create(request))
         return self._steps.run(call, lambda: request)
 
     async def _perform_async(self, request: Request, call: Call, stack: contextlib.ExitStack) -> object:
@@ -211,6 +238,8 @@ class Operations:
             return await self.waits.run_async(call, request.conditions, stack)
         if isinstance(request, _ReadChildren):
             return await self._steps.run_async(call, lambda: self._steps.in_thread(call, self._read, request.ids))
+        if isinstance(request, NewFile):
+            return await self._steps.run_async(call, lambda: self._steps.in_thread(call, self._files.create, request))
         return await self._steps.run_async(call, lambda: request)
 
     def _begin(self, request: Request, site: Site) -> Call:
@@ -219,6 +248,10 @@ class Operations:
             name = name_of(request.verb, request.conditions)
         elif isinstance(request, _ReadChildren):
             name = f"(results) {digest_of(request.ids)}"
+        elif isinstance(request, NewFile):
+            name = "(file)"
+            content = hashlib.sha256(request.body).hexdigest() if isinstance(request.body, bytes) else None
+            arguments = request.name, content
         elif isinstance(request, CancelledChild):
             name = f"(cancel) {clean(request.task_id, LABEL_BYTES)}"
         elif isinstance(request, NewTurn):

@@ -45,7 +45,7 @@ _attempts: "weakref.WeakValueDictionary[str, Attempt]" = weakref.WeakValueDictio
 def base_url(attempt: Attempt) -> str:
     watch_responses()
     lease = attempt.lease
-    if not lease.transport.has_alternatives and not lease.stores_model_calls and not lease.is_dry:
+    if not lease.transport.needs_model_proxy and not lease.stores_model_calls and not lease.is_dry:
         return f"{lease.transport.url}/v1"
     url = loopback_url()
     lease.volatile_texts.add(url)

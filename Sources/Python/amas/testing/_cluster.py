@@ -1,5 +1,6 @@
 """Runs tasks in memory, on a virtual clock."""
 
+import functools
 import itertools
 import json
 import math
@@ -7,10 +8,13 @@ import threading
 import time
 import uuid
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from typing import Any
 
+from .._transport.new_files import Attachment, NewFile, Stored, files_field
 from .._values.encoding import encode
 from ._conversation import MemoryConversation
+from ._files import TEST, MemoryFiles
 from ._task import Json, Mail, MemoryTask
 
 
@@ -27,27 +31,39 @@ class MemoryCluster:
         self.conversation_of: dict[MemoryTask, MemoryConversation] = {}
         # By `upload:ID`.
         self.uploads: dict[str, bytes] = {}
+        self.upload_names: dict[str, str] = {}
+        self.files: MemoryFiles = MemoryFiles()
         self.queue: deque[MemoryTask] = deque()
         self.leases: dict[str, MemoryTask] = {}
         self.sequence: itertools.count[int] = itertools.count(1)
         self.approves_all: bool = approves_all
         self.delays_retries: bool = delays_retries
 
-    def submit(self, agent: str, parameters: Mapping[str, object] | None = None, /, **fields: object) -> MemoryTask:
-        body = json.loads(encode({"parameters": dict(parameters or {}), **fields}))
+    def submit(self, agent: str, parameters: Mapping[str, object] | None = None, /, **fields: Any) -> MemoryTask:
+        return self.add_task(agent, {"parameters": dict(parameters or {}), **fields})
+
+    def add_task(self, agent: str, fields: Json, parent: MemoryTask | None = None) -> MemoryTask:
+        """Without a parent, the test is the sender."""
+        files = fields.pop("files", None)
+        body = json.loads(encode(fields))
         with self.changed:
-            task = MemoryTask(agent, body, self.definitions.get(agent, {}))
+            task = MemoryTask(agent, body, self.definitions.get(agent, {}), parent)
+            body |= self._give_files(self.owner_of(task), files, body, parent)
             task.start_deadline(self.now)
             self.tasks.append(task)
             self.move(task, "queued")
             return task
 
-    def add_turn(self, agent: str, key: str, sender: str, message: object, fields: Json) -> MemoryTask:
+    def add_turn(
+        self, agent: str, key: str, sender: str, message: object, fields: Json, parent: MemoryTask | None = None
+    ) -> MemoryTask:
+        files = fields.pop("files", None)
         turn = json.loads(encode({"sender": sender, "message": message}))
         body = json.loads(encode({"parameters": {}, **fields}))
         with self.changed:
             conversation = self.conversations.setdefault((agent, key), MemoryConversation(key))
-            task = MemoryTask(agent, body, self.definitions[agent], status="held")
+            turn |= self._give_files(conversation.id, files, [turn, body], parent)
+            task = MemoryTask(agent, body, self.definitions[agent], parent, status="held")
             task.turn = {"key": key, "turn": len(conversation.turns) + 1}
             task.turn["public"] = bool(task.fields.get("public")) or sender.startswith("token:")
             conversation.turns[task] = turn
@@ -57,6 +73,27 @@ class MemoryCluster:
             self._start_next_turn(conversation)
             return task
 
+    def owner_of(self, task: MemoryTask) -> str:
+        """The ID of the conversation or the root task that has the task's files."""
+        return self.conversation_of.get(task.root, task.root).id
+
+    def _give_files(
+        self, owner: str, files: Iterable[Attachment] | None, value: object, parent: MemoryTask | None
+    ) -> Json:
+        """Returns the member `files` of a new task or turn, whose owner also gets the files in `value`."""
+        sender = self.owner_of(parent) if parent else TEST
+        given = files_field(files, functools.partial(self.files.create, owner)).get("files", [])
+        stored = [self._file_of_upload(owner, each, parent) for each in given]
+        references = self.files.attach(owner, stored, sender)
+        if sender == TEST:
+            self.files.copy_references(owner, value)
+        return {"files": references} if references else {}
+
+    def _file_of_upload(self, owner: str, given: Stored, sender: MemoryTask | None) -> Stored:
+        if isinstance(given, str) and given in self.uploads and (not sender or sender.names(given)):
+            return self.files.create(owner, NewFile(self.uploads[given], self.upload_names.get(given, ""), None))
+        return given
+
     def _start_next_turn(self, conversation: MemoryConversation) -> None:
         if (task := conversation.current) and task.status == "held":
             self.move(task, "queued")
@@ -64,6 +101,7 @@ class MemoryCluster:
     def send(self, task: MemoryTask, topic: str, value: object, user: str = "test") -> None:
         with self.changed:
             message = {"kind": "message", "topic": topic, "value": json.loads(encode(value)), "sent_by": user}
+            self.files.copy_references(self.owner_of(task), message)
             task.mailbox.append(Mail(message, self.now))
             self.review(task)
 
@@ -141,6 +179,7 @@ class MemoryCluster:
             if entry.get("once") not in ("unknown", "settled"):
                 raise ValueError(f"{task.agent} has no checkpoint {name!r} whose outcome is unknown")
             settled = {"sequence": next(self.sequence), "value": json.loads(encode(value)), "once": "settled"}
+            self.files.copy_references(self.owner_of(task), settled)
             again = {"sequence": entry["sequence"], "pending": True, "discarded": True}
             task.checkpoints[name] = {"name": name, "call": entry["call"], **(settled if has_happened else again)}
             self.resume(task)

@@ -1,5 +1,6 @@
 """What the cluster in memory knows about one conversation."""
 
+import uuid
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -12,8 +13,10 @@ class MemoryConversation:
     key: str
     state: Json | None = None
     history: list[Any] = field(default_factory=list)
-    # The sender and the message of each turn, in the order of acceptance.
+    # The sender, the message and the files of each turn, in the order of acceptance.
     turns: dict[MemoryTask, Json] = field(default_factory=dict)
+    # The owner of its files. After a deletion, the same key has another.
+    id: str = field(default_factory=lambda: uuid.uuid4().hex)
 
     @property
     def current(self) -> MemoryTask | None:

@@ -3,7 +3,6 @@
 import copy
 import datetime
 import math
-import os
 import threading
 import time
 import uuid
@@ -13,6 +12,9 @@ from pathlib import Path
 from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
+from .._transport.new_files import Attachment, Source, new_file
+from .._values.files import File, file_of, read_from, restore_files
+from .._values.moved_items import original_item
 from .._worker.definitions import with_local_options
 from ..client import IfBusy, Task, TaskFailed, check_conversation_key
 from ..context import Context
@@ -22,6 +24,7 @@ from ._cluster import MemoryCluster
 from ._conversation import MemoryConversation
 from ._explicit import ExplicitRules
 from ._export import Export, read_step, restore
+from ._files import TEST
 from ._interruptions import InterruptingTransport
 from ._messages import discard_from, drop, messages_of
 from ._outside_effects import watch_effects
@@ -122,19 +125,37 @@ class Environment:
         """The simulated time since the environment was created."""
         return datetime.timedelta(seconds=round(self._cluster.now - self._started_at, 3))
 
-    def submit(self, task_type: str, parameters: Mapping[str, object] | None = None, **fields: object) -> "Run":
+    def submit(
+        self,
+        task_type: str,
+        parameters: Mapping[str, object] | None = None,
+        *,
+        files: Iterable[Attachment] | None = None,
+        **fields: object,
+    ) -> "Run":
+        """`files` are as for `amas.Client.submit`."""
         self._start_for(task_type)
         if self._cluster.definitions[task_type].get("conversation"):
             raise ValueError(f"the agent {task_type} takes only messages; use conversation({task_type!r}, KEY)")
-        task = self._cluster.submit(task_type, parameters, **fields)
+        task = self._cluster.submit(task_type, parameters, files=files, **fields)
         self._settle()
         return Run(self, task)
 
-    def upload(self, source: str | os.PathLike[str] | bytes) -> str:
-        """Stores a file or bytes, and returns `upload:ID` for a task's `target` or parameters."""
+    def upload(self, source: Source, *, name: str | None = None) -> str:
+        """Stores a file or bytes, and returns `upload:ID` for a task's `target`, parameters or `files`."""
         upload = f"upload:{uuid.uuid4().hex}"
-        self._cluster.uploads[upload] = source if isinstance(source, bytes) else Path(source).read_bytes()
+        self._cluster.uploads[upload] = _content_of(source)
+        self._cluster.upload_names[upload] = name or ("" if isinstance(source, bytes) else Path(source).name)
         return upload
+
+    def create_file(self, source: Source, *, name: str | None = None, media_type: str | None = None) -> File:
+        """Stores a file for a task's parameters or a message. The arguments are as for `amas.Client.create_file`."""
+        with self._cluster.changed:
+            return file_of(self._cluster.files.create(TEST, new_file(source, name, media_type)), self._cluster.files)
+
+    def download(self, file: File | Mapping[str, Any]) -> bytes:
+        """Returns the content of a file of any task or conversation."""
+        return read_from(self._cluster.files, file_of(file))
 
     def conversation(self, agent: str, key: str) -> "Conversation":
         check_conversation_key(key)
@@ -143,15 +164,16 @@ class Environment:
             raise ValueError(f"the agent {agent} has no conversations; register it with conversation=True")
         return Conversation(self, agent, key)
 
-    def replay(self, export: Export, *, step: str | None = None) -> "Run":
+    def replay(self, export: Export, *, step: str | None = None, files: Iterable[Source] = ()) -> "Run":
         """Runs a dry replay of a file from `amas task export`, or of the value of `Client.export`.
 
         It calls no checkpoint's function, and raises `ReplayError` if the agent diverges or fails. `Run.resume` then
         continues the task in this environment. A plan of several steps needs `step`.
+        An export has only the references of files. `files` has paths or bytes for those that the agent reads.
         """
         exported = read_step(export, step)
         self._start_for(exported["job"]["agent"])
-        task = restore(self._cluster, exported)
+        task = restore(self._cluster, exported, [_content_of(source) for source in files])
         self._settle()
         if task.replay["outcome"] != "matches":
             raise ReplayError(f"{task.agent} cannot replay {task.id}: {task.replay['message']}")
@@ -220,6 +242,10 @@ class Environment:
         return not parked or any(task.is_ready(name, self._cluster.now) for name in parked)
 
 
+def _content_of(source: Source) -> bytes:
+    return source if isinstance(source, bytes) else Path(source).read_bytes()
+
+
 def _parked_names(attempt: Attempt) -> list[str]:
     """The waits of an agent that stays in memory without a slot."""
     with attempt.lease.lock:
@@ -237,8 +263,16 @@ class Conversation:
         self._environment: Environment = environment
         self._cluster: MemoryCluster = environment._cluster
 
-    def send(self, value: object, *, if_busy: IfBusy = "queue", user: str = "test", **fields: object) -> "Run":
-        """`user` becomes `ctx.sender`."""
+    def send(
+        self,
+        value: object,
+        *,
+        files: Iterable[Attachment] | None = None,
+        if_busy: IfBusy = "queue",
+        user: str = "test",
+        **fields: object,
+    ) -> "Run":
+        """`user` becomes `ctx.sender`. `files` are as for `amas.Client.submit`."""
         if if_busy not in get_args(IfBusy):
             raise ValueError(f"if_busy is {if_busy!r}; it must be one of {get_args(IfBusy)}")
         with self._cluster.changed:
@@ -249,7 +283,7 @@ class Conversation:
             running = stored.current
             if running and if_busy == "reject":
                 raise APIError(409, {"type": "conflict", "detail": "the conversation has an unfinished turn"})
-            task = self._cluster.add_turn(self.agent, self.key, user, value, fields)
+            task = self._cluster.add_turn(self.agent, self.key, user, value, {**fields, "files": files})
             if running and if_busy == "interrupt":
                 self._cluster.cancel(running)
         self._environment._settle()
@@ -259,11 +293,18 @@ class Conversation:
         return self.send(value, **options).result()
 
     def state(self) -> dict[str, Any]:
-        return copy.deepcopy(self._stored().state or {})
+        return dict(restore_files(copy.deepcopy(self._stored().state or {}), self._cluster.files))
 
     def history(self, last: int | None = None) -> list[Any]:
         items = self._stored().history
-        return copy.deepcopy(items if last is None else items[max(0, len(items) - last) :])
+        newest = copy.deepcopy(items if last is None else items[max(0, len(items) - last) :])
+        return [original_item(item, self._cluster.files) for item in newest]
+
+    def turns(self, limit: int = 100) -> list[dict[str, Any]]:
+        with self._cluster.changed:
+            numbered = enumerate(self._stored().turns.items(), 1)
+            turns = [{"number": number, "task_id": task.id, "files": [], **turn} for number, (task, turn) in numbered]
+        return list(restore_files(copy.deepcopy(turns[::-1][:limit]), self._cluster.files))
 
     def delete(self) -> None:
         with self._cluster.changed:
@@ -272,6 +313,7 @@ class Conversation:
                 tasks.extend(child for child in task.children.values() if not child.turn)
                 if not task.finished_sequence:
                     self._cluster.finish(task, "cancelled", "the conversation was deleted")
+            self._cluster.files.erase(self._stored().id)
             self._cluster.conversations.pop((self.agent, self.key), None)
         self._environment._settle()
 
@@ -285,7 +327,8 @@ class Run:
     def __init__(self, environment: Environment, task: MemoryTask) -> None:
         self.id: str = task.id
         self.task_type: str = task.agent
-        self.parameters: dict[str, Any] = task.fields["parameters"]
+        self.parameters: dict[str, Any] = restore_files(task.fields["parameters"], environment._cluster.files)
+        self.files: list[File] = restore_files(task.fields.get("files", []), environment._cluster.files)
         self._environment: Environment = environment
         self._cluster: MemoryCluster = environment._cluster
         self._task: MemoryTask = task
@@ -315,13 +358,14 @@ class Run:
     def checkpoints(self) -> dict[str, Any]:
         """The JSON of the stored values, by name."""
         with self._cluster.changed:
-            return {name: entry["value"] for name, entry in self._task.checkpoints.items() if "value" in entry}
+            entries = self._task.checkpoints.items()
+            return {name: self._with_files(entry["value"]) for name, entry in entries if "value" in entry}
 
     @property
     def emitted(self) -> list[Any]:
         """The values of its stream, without those that a later attempt has discarded."""
         with self._cluster.changed:
-            return self._task.stream.values()
+            return list(self._with_files(self._task.stream.values()))
 
     @property
     def children(self) -> list["Run"]:
@@ -339,13 +383,17 @@ class Run:
         with self._cluster.changed:
             waits = self._task.open_approval_waits(self._cluster.now)
             requests = [*(wait.approval for wait in waits), self._task.request]
-            return [ApprovalRequest(each["name"], each["subject"], each["details"]) for each in requests if each]
+            return [
+                ApprovalRequest(each["name"], each["subject"], self._with_files(each["details"]))
+                for each in requests
+                if each
+            ]
 
     @property
     def messages(self) -> list[tuple[str, Any]]:
         """The topic and the value of each received message, and then of each unread one."""
         with self._cluster.changed:
-            return [(message["topic"], message["value"]) for message in messages_of(self._task)]
+            return [(message["topic"], self._with_files(message["value"])) for message in messages_of(self._task)]
 
     def send(self, topic: str, value: object, *, user: str = "test") -> None:
         if self._task.finished.is_set():
@@ -393,7 +441,10 @@ class Run:
         if self._task.status != "completed":
             cause = Exception(f"in the agent:\n{self._task.traceback}") if self._task.traceback else None
             raise TaskFailed(Task(self._task.document())) from cause
-        return self._task.data
+        return self._with_files(self._task.data)
+
+    def _with_files(self, value: object) -> Any:
+        return restore_files(value, self._cluster.files)
 
     def _decide(self, request: ApprovalRequest | str | None, user: str, reason: str, is_approved: bool) -> None:
         with self._cluster.changed:

@@ -3,7 +3,7 @@
 import itertools
 import json
 import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -51,10 +51,12 @@ def read_step(export: Export, step_id: str | None) -> Json:
     return steps[step_id]
 
 
-def restore(cluster: MemoryCluster, step: Json) -> MemoryTask:
-    """Queues a dry replay of the step."""
+def restore(cluster: MemoryCluster, step: Json, contents: Iterable[bytes] = ()) -> MemoryTask:
+    """Queues a dry replay of the step. `contents` are those of its files."""
     job = step["job"]
-    task = MemoryTask(job["agent"], {"parameters": job["parameters"]}, {}, id=job["task_id"])
+    task = MemoryTask(
+        job["agent"], {"parameters": job["parameters"], "files": job.get("files") or []}, {}, id=job["task_id"]
+    )
     task.exported_job = {name: job[name] for name in _TASK_FIELDS}
     for name in INSTRUCTIONS:
         # The task's worker has used the value of its own code.
@@ -76,6 +78,7 @@ def restore(cluster: MemoryCluster, step: Json) -> MemoryTask:
             task.grace_deadline = cluster.now + job["cancel_grace_seconds"]
         if turn := step.get("conversation"):
             _restore_conversation(cluster, task, turn)
+        cluster.files.restore(cluster.owner_of(task), step, contents)
         cluster.tasks.append(task)
         cluster.move(task, "queued")
     return task
@@ -86,5 +89,6 @@ def _restore_conversation(cluster: MemoryCluster, task: MemoryTask, turn: Json) 
     task.turn = {"key": start["key"], "turn": start["turn"], "public": turn["public"]}
     conversation = MemoryConversation(start["key"], start["state"], turn["history"])
     conversation.turns[task] = {name: start[name] for name in ("sender", "message", "unfinished_turns")}
+    conversation.turns[task]["files"] = start.get("files") or []
     cluster.conversations[task.agent, start["key"]] = conversation
     cluster.conversation_of[task] = conversation

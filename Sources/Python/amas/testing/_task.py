@@ -1,5 +1,6 @@
 """What the cluster in memory knows about one task."""
 
+import json
 import math
 import threading
 import uuid
@@ -106,6 +107,15 @@ class MemoryTask:
     def has_diverged(self) -> bool:
         return self.failure_reason == "diverged"
 
+    @property
+    def root(self) -> "MemoryTask":
+        return self.parent.root if self.parent else self
+
+    def names(self, upload: str) -> bool:
+        """A task may read only such an upload."""
+        job = self.job()
+        return upload in json.dumps([job["target"], job["parameters"]])
+
     def deadlines(self) -> list[float]:
         own = [self.request_deadline, self.grace_deadline, self.cancel_deadline, self.retry_deadline]
         return own + [wait.deadline for wait in self.waits.values()]
@@ -178,6 +188,7 @@ class MemoryTask:
             "description": self.fields.get("description", ""),
             "target": self.fields.get("target"),
             "parameters": self.fields["parameters"],
+            "files": self.fields.get("files", []),
             "inputs": self.fields.get("inputs", {}),
             "budget_left_usd": self.fields.get("budget_usd"),
             "created_by": "test",
@@ -194,7 +205,7 @@ class MemoryTask:
             "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
             "dry_replay": self.is_dry,
             **self.exported_job,
-            "features": ["divergence", "flush", "once"],
+            "features": ["divergence", "files", "flush", "once"],
         }
 
     def document(self) -> Json:

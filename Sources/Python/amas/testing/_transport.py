@@ -2,16 +2,20 @@
 
 import contextlib
 import datetime
+import functools
 import json
 import math
 import re
 from collections.abc import Callable, Mapping
 from typing import Any
+from urllib.parse import parse_qsl
 
 from .._transport.endpoints import CONNECTION_ERRORS, Body, Transport
+from .._transport.new_files import NewFile
 from .._transport.responses import StreamedResponse
 from ..errors import APIError
 from ._cluster import MemoryCluster
+from ._model_files import with_files
 from ._model_responses import identify, store_response, take_response
 from ._task import Json, MemoryTask, PendingWait
 from ._uploads import response_with
@@ -52,11 +56,18 @@ class MemoryTransport(Transport):
     def call(
         self, method: str, path: str, body: Body = b"", headers: Mapping[str, str] | None = None, **_: object
     ) -> Any:
+        if path.startswith("/work/create_file?"):
+            return self._create_file(path, body, headers or {})
         assert isinstance(body, bytes)
         if path == "/work/flush":
             return self._flush(json.loads(body))
         with self.cluster.changed:
             return json.loads(json.dumps(self._serve(path, json.loads(body), "Prefer" in (headers or {}))))
+
+    @property
+    def needs_model_proxy(self) -> bool:
+        """The test's own server cannot replace placeholders."""
+        return super().needs_model_proxy or (self.cluster.files.is_used and self.url != NO_MODELS_URL)
 
     def now(self) -> float:
         return self.cluster.now
@@ -75,22 +86,32 @@ class MemoryTransport(Transport):
                 return 200, response["content_type"], response["body"].encode()
             if task.is_dry:
                 return 409, "application/json", DRY_REFUSAL
-        if not (call and replays):
+            find = functools.partial(self.cluster.files.get, self.cluster.owner_of(task))
+        try:
+            resolved = with_files(path, body, find)
+        except APIError as error:
+            failure = {"code": "bad_request", "message": error.problem["detail"]}
+            return 400, "application/json", json.dumps({"error": failure}).encode()
+        if not (resolved or (call and replays)):
             return None
-        status, content_type, content = self._call_model(path, headers, body)
+        status, content_type, content = self._call_model(path, headers, resolved or body)
         with self.cluster.changed:
-            if status == 200 and lease in self.cluster.leases:
+            if call and replays and status == 200 and lease in self.cluster.leases:
                 store_response(task, call, content_type, content.decode(), next(self.cluster.sequence))
         return status, content_type, content
 
     def stream(self, path: str, headers: Mapping[str, str], body: bytes = b"", **_: object) -> StreamedResponse:
-        if path != "/work/upload":
+        if path not in ("/work/upload", "/work/file"):
             raise _refusal(f"amas.testing does not serve {path}")
         request = json.loads(body)
+        if path == "/work/file":
+            with self.cluster.changed:
+                owner = self.cluster.owner_of(self.leased(request["lease"]))
+                return response_with(self.cluster.files.get(owner, request["file_id"]).content)
         upload = f"upload:{request['upload_id']}"
         with self.cluster.changed:
-            job = self.leased(request["lease"]).job()
-            if upload not in self.cluster.uploads or upload not in json.dumps([job["target"], job["parameters"]]):
+            task = self.leased(request["lease"])
+            if upload not in self.cluster.uploads or not task.names(upload):
                 detail = f"the task's target or parameters must name {upload}, from Environment.upload"
                 raise APIError(404, {"type": "not_found", "detail": detail})
             return response_with(self.cluster.uploads[upload])
@@ -131,6 +152,12 @@ class MemoryTransport(Transport):
         if lease not in self.cluster.leases:
             raise APIError(409, {"type": "stale_lease", "title": "the lease has ended"})
         return self.cluster.leases[lease]
+
+    def _create_file(self, path: str, body: Body, headers: Mapping[str, str]) -> Json:
+        query = dict(parse_qsl(path.partition("?")[2]))
+        with self.cluster.changed:
+            owner = self.cluster.owner_of(self.leased(headers["X-Amas-Lease"]))
+            return self.cluster.files.create(owner, NewFile(body, query["name"], query.get("media_type")))
 
     def _call_model(self, path: str, headers: Mapping[str, str], body: bytes) -> tuple[int, str, bytes]:
         """Reads the whole response, which must be stored before its end reaches the agent."""
@@ -220,7 +247,7 @@ class MemoryTransport(Transport):
             return task.children[task_id]
         other = next((other for other in self.cluster.tasks if other.id == task_id and not other.turn), None)
         conversation_of = self.cluster.conversation_of
-        if not (other and task.turn and conversation_of.get(_lineage(other)[-1]) is conversation_of[task]):
+        if not (other and task.turn and conversation_of.get(other.root) is conversation_of[task]):
             raise _refusal(f"{task_id} is not a child of this task")
         return other
 
@@ -307,10 +334,10 @@ class MemoryTransport(Transport):
         if task.is_cancelling and not request["detached"]:
             raise _refusal("a cancelled task can start only detached children")
         _check_depth(task)
-        return self._adopt(task, self.cluster.submit(agent, **request["task"]), request)
+        return self._adopt(task, self.cluster.add_task(agent, request["task"], task), request)
 
     def _send(self, task: MemoryTask, request: Json) -> Json:
-        root = _lineage(task)[-1]
+        root = task.root
         if task.turn or not root.turn:
             raise _refusal("only a child of a turn, or its descendant, can send to the conversation")
         conversation = self.cluster.conversation_of[root]
@@ -319,11 +346,10 @@ class MemoryTransport(Transport):
         _check_depth(task)
         fields = dict(request["message"])
         value = fields.pop("value")
-        turn = self.cluster.add_turn(root.agent, conversation.key, f"task:{task.id}", value, fields)
+        turn = self.cluster.add_turn(root.agent, conversation.key, f"task:{task.id}", value, fields, task)
         return self._adopt(task, turn, request | {"detached": True})
 
     def _adopt(self, task: MemoryTask, child: MemoryTask, request: Json) -> Json:
-        child.parent = task
         child.is_detached = request["detached"]
         task.children[child.id] = child
         self.store(task, request, {"value": {"task_id": child.id}})

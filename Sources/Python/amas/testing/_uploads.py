@@ -1,4 +1,4 @@
-"""Serves an upload as the HTTP response that a worker reads."""
+"""Serves an upload or a file as the HTTP response that a worker reads."""
 
 import hashlib
 import io
