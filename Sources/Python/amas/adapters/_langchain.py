@@ -18,6 +18,8 @@ from langgraph.types import Command
 
 from ..context import current
 from ._backtests import is_cluster, running_backtest, tool_call
+from ._files import read_files, read_files_async
+from ._langchain_files import files_to_read, messages_with
 from ._langchain_outputs import OUTPUT, ResponseRecorder, StoredModel, count_again, muted, usage_in
 from ._langgraph_backtests import readdress, recorded_model_call, url_of
 from ._langgraph_notes import GraphNotes, filters_results
@@ -37,7 +39,8 @@ def generate(original: Original, model: object, messages: list[Any], /, *args: o
     def request() -> object:
         if isinstance(notes := enclosing_notes(), GraphNotes):
             notes.note_prompt(*notes.prompt_of_model(ensure_config(), messages))
-        return original(model, messages, *args, **kwargs)
+        contents = read_files(files_to_read(model, messages))
+        return original(model, messages_with(messages, contents), *args, **kwargs)
 
     unit = _model_call(request, model, messages)
     if not (callbacks := kwargs.get("run_manager")):
@@ -57,7 +60,8 @@ async def generate_async(
     async def request() -> object:
         if isinstance(notes := enclosing_notes(), GraphNotes):
             await notes.note_prompt_async(*notes.prompt_of_model(ensure_config(), messages))
-        return await original(model, messages, *args, **kwargs)
+        contents = await read_files_async(files_to_read(model, messages))
+        return await original(model, messages_with(messages, contents), *args, **kwargs)
 
     unit = _model_call(request, model, messages)
     if not (callbacks := kwargs.get("run_manager")):

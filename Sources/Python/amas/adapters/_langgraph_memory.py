@@ -20,6 +20,7 @@ from ..context import current
 from ..errors import NonRetryableError
 from . import _channel_changes, _objects
 from ._channel_changes import Json, Threads
+from ._files import extract_blocks
 from ._langgraph_notes import GraphNotes, add_run, messages_of, warn_if_not_added, without_runs
 from ._memory import foreign_item
 from ._runs import refuse
@@ -99,7 +100,7 @@ class TurnSaver(InMemorySaver):
             for thread in list(self._unfinished):
                 self._settle(thread)
             last = {thread: self._dump(thread) for thread in {**self._first, **self._specs}}
-            self._history.extend(_changes(self._stored, self._first, last, self._length))
+            self._history._add_memory(_changes(self._stored, self._first, last, self._length), extract_blocks)
             if len(self._history) >= COMPACTION_ITEMS:
                 self._compact(last)
         except Exception as error:
@@ -135,7 +136,8 @@ class TurnSaver(InMemorySaver):
         compacted = _changes({}, {}, threads, 0)
         room = min(COMPACTED_BYTES, len(encode(list(self._history))) // 2)
         if len(compacted) <= CHANGE_ITEMS and len(encode(compacted)) <= room:
-            self._history.replace(compacted)
+            self._history.replace([])
+            self._history._add_memory(compacted, extract_blocks)
 
     def _reset(self, thread: str, values: Json) -> None:
         """Adds a checkpoint without a parent and without pending nodes."""

@@ -15,6 +15,7 @@ from pydantic import AnyUrl, BaseModel
 from pydantic_core import PydanticUndefined
 
 from .._values.conversion import _TEXTS, default_of, subclasses
+from .._values.files import File, file_of, is_reference, reference_of
 
 TAG: str = "$class"
 _CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, collections.deque)
@@ -35,6 +36,8 @@ def dump(value: Any) -> Any:
         return _tagged(kind, str(value))
     if value is None or isinstance(value, str | int | float):
         return value
+    if isinstance(value, File):
+        return reference_of(value)
     if isinstance(value, list):
         return [dump(item) for item in value]
     if kind in _MAPPINGS:
@@ -44,7 +47,8 @@ def dump(value: Any) -> Any:
             raise TypeError("the factory of a defaultdict must be list, set, dict, int, float or str")
         return _tagged(kind, dump([value.default_factory(), dict(value)]))
     if isinstance(value, dict):
-        if TAG not in value and all(type(key) is str for key in value):
+        # A framework's JSON must stay JSON in a replay, also if it is a file's reference.
+        if TAG not in value and not is_reference(value) and all(type(key) is str for key in value):
             return {key: dump(item) for key, item in value.items()}
         return _tagged(dict, [[dump(key), dump(item)] for key, item in value.items()])
     if kind in _CONTAINERS or _is_named_tuple(kind):
@@ -64,6 +68,8 @@ def load(stored: Any) -> Any:
         return [load(item) for item in stored]
     if not isinstance(stored, dict):
         return stored
+    if is_reference(stored):
+        return file_of(stored)
     if TAG not in stored:
         return {key: load(item) for key, item in stored.items()}
     kind = _class_named(stored[TAG])

@@ -6,6 +6,7 @@ from typing import Any
 
 from .._conversations.unfinished_runs import Json, is_unfinished_run
 from ..context import current
+from ._files import extract_blocks
 from ._memory import BEGINNING, calls_of, check_limit, ending_of, foreign_item, newest_items, text_in
 from ._run_notes import RunNotes
 from ._runs import refuse
@@ -33,7 +34,7 @@ class ConversationSession:
         return await newest_items(self._limit, _read, _is_from_user)
 
     async def add_items(self, items: list[Any]) -> None:
-        current().history.extend(items)
+        current().history._add_memory(items, extract_blocks)
 
     async def pop_item(self) -> Any:
         if not (newest := await self.get_items(1)):

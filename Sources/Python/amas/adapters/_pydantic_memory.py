@@ -22,8 +22,10 @@ from pydantic_ai.messages import (
 )
 
 from .._conversations.unfinished_runs import Json, is_unfinished_run
+from .._values.files import reference_of
 from ..context import current
 from ._memory import BEGINNING, calls_of, ending_of, foreign_item, newest_items, text_in
+from ._pydantic_files import extract_binaries
 from ._run_notes import RunNotes, finish_call
 from ._runs import Run, refuse
 
@@ -108,7 +110,7 @@ def _append(messages: list[Any], is_first: bool) -> None:
     if items and is_first:
         # Each run gets the system prompts of its own code.
         items[0]["parts"] = [part for part in items[0]["parts"] if part["part_kind"] != "system-prompt"]
-    current().history.extend(items)
+    current().history._add_memory(items, extract_binaries)
 
 
 def _has_hook(ctx: Any, hooks: tuple[str, ...]) -> bool:
@@ -147,7 +149,7 @@ def _load(item: object) -> Any:
         case {"role": "assistant", "content": str(text), **others} if not others.get("tool_calls"):
             return ModelResponse([TextPart(text)])
     try:
-        return ModelMessagesTypeAdapter.validate_json(json.dumps([item]))[0]
+        return ModelMessagesTypeAdapter.validate_json(json.dumps([item], default=reference_of))[0]
     except (TypeError, ValidationError):
         refuse(foreign_item(item, "PydanticAI"))
 

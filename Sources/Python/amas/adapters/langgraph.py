@@ -29,6 +29,7 @@ with importing(PACKAGE):
     from langchain_core.runnables import RunnableLambda
     from langchain_core.runnables.config import set_config_context
     from langchain_core.tools import BaseTool
+    from langchain_core.tools import base as tools_base
     from langgraph._internal._config import patch_configurable
     from langgraph._internal._constants import (
         CONF,
@@ -59,6 +60,7 @@ with importing(PACKAGE):
         stream,
         stream_events,
     )
+    from ._langchain_files import format_output, with_files
     from ._langchain_outputs import OUTPUT, RESPONSES_KEY, count_again, has_output, stream_again, usage_in
     from ._langgraph_backtests import recorded_node
     from ._langgraph_interrupts import answering
@@ -70,7 +72,7 @@ with importing(PACKAGE):
     from ._runs import Run, Unit, diverge, refuse, wrap
     from ._shared_state import public_fields, unchanged
 
-__all__ = ["ConversationSaver", "gateway_model", "install"]
+__all__ = ["ConversationSaver", "gateway_model", "install", "with_files"]
 
 _on_interrupt: Callable[[Any], object] | None = None
 
@@ -112,6 +114,7 @@ def _wrap_framework() -> None:
     wrap(_runner, "arun_with_retry", _run_node_async, "task", "retry_policy")
     wrap(BaseTool, "run", run_tool, "tool_call_id")
     wrap(BaseTool, "arun", run_tool_async, "tool_call_id")
+    wrap(tools_base, "_format_output", format_output, "content", "artifact", "tool_call_id")
     wrap(BaseChatModel, "_generate_with_cache", generate, "messages", "run_manager")
     wrap(BaseChatModel, "_agenerate_with_cache", generate_async, "messages", "run_manager")
     wrap(BaseChatModel, "stream", stream)

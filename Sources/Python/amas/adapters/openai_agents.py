@@ -32,6 +32,7 @@ with importing(PACKAGE):
     from . import _gateway, _objects
     from ._backtests import model_turn, parsed, response
     from ._memory import text_in
+    from ._openai_files import arguments_for_model, described_output, output_with_files, text_or_files, with_files
     from ._openai_memory import ConversationSession, RunSession
     from ._openai_sessions import DurableSession, watch_sessions
     from ._public import showing_tool
@@ -40,7 +41,7 @@ with importing(PACKAGE):
     from ._runs import Run, Tool, Unit, digest, label, refuse, wrap
     from ._shared_state import tool_step
 
-__all__ = ["ConversationSession", "install"]
+__all__ = ["ConversationSession", "install", "with_files"]
 
 Original = Callable[..., Any]
 # Those after the first run at the provider, as a part of the model's turn.
@@ -214,14 +215,21 @@ def _record_usage(original: Original, usage: Any, other: Any) -> None:
 def _get_model(original: Original, *args: object) -> Any:
     model = original(*args)
     run = _running.get()
-    recorded_as = model_turn(lambda: [getattr(getattr(model, "_client", None), "base_url", None)], run.input, _response)
+    recorded_as = model_turn(lambda: [_url_of(model)], run.input, _response)
 
     async def get_response(*args: object, **kwargs: object) -> Any:
-        request = run.noting(_input_of(*args, **kwargs), lambda: model.get_response(*args, **kwargs))
-        return await run.step(run.next_turn(), request, recorded_as)
+        async def request() -> object:
+            positional, keywords = await arguments_for_model(_url_of(model), args, kwargs)
+            return await model.get_response(*positional, **keywords)
+
+        return await run.step(run.next_turn(), run.noting(_input_of(*args, **kwargs), request), recorded_as)
 
     def stream_response(*args: object, **kwargs: object) -> AsyncIterator[Any]:
-        return _stream(run, _input_of(*args, **kwargs), lambda: model.stream_response(*args, **kwargs), recorded_as)
+        async def open_stream() -> AsyncIterator[Any]:
+            positional, keywords = await arguments_for_model(_url_of(model), args, kwargs)
+            return model.stream_response(*positional, **keywords)
+
+        return _stream(run, _input_of(*args, **kwargs), open_stream, recorded_as)
 
     durable = copy.copy(model)
     durable.get_response = get_response
@@ -230,6 +238,10 @@ def _get_model(original: Original, *args: object) -> Any:
     # A replayed turn sends no request that could report it.
     durable._reports_dispatch = lambda **_: False
     return durable
+
+
+def _url_of(model: object) -> object:
+    return getattr(getattr(model, "_client", None), "base_url", None)
 
 
 def _response(stored: Any) -> str:
@@ -244,7 +256,7 @@ def _input_of(system_instructions: object, input: object, *_: object, **__: obje
 
 
 async def _stream(
-    run: _AgentRun, items: list[Any], open_stream: Callable[[], AsyncIterator[Any]], recorded_as: RecordedAs
+    run: _AgentRun, items: list[Any], open_stream: Callable[[], Awaitable[AsyncIterator[Any]]], recorded_as: RecordedAs
 ) -> AsyncIterator[Any]:
     """Yields the events as they arrive, but the last one only when the turn is stored. A replay yields the same."""
     live: asyncio.Queue[Any] = asyncio.Queue()
@@ -253,7 +265,7 @@ async def _stream(
         stored = Recording().items
         previous = None
         has_ended = False
-        async for event in open_stream():
+        async for event in await open_stream():
             has_ended |= not _is_partial(event)
             if not has_ended:
                 live.put_nowait(event)
@@ -321,8 +333,7 @@ async def _invoke_tool(
         with showing_tool(function_tool.name, arguments) as call:
             result = await original(function_tool=function_tool, context=context, arguments=arguments, **options)
             if current()._turn:
-                # The model gets the text of an object, which may hide some of its fields.
-                output = str(result.output)
+                output = described_output(result.output)
                 is_filtered = bool(function_tool.tool_output_guardrails)
                 call.update(finish_call(function_tool.name, context.tool_call_id, arguments, output, is_filtered))
         try:
@@ -332,7 +343,7 @@ async def _invoke_tool(
         except TypeError:
             if function_tool.output_json_schema is None:
                 # This is all that the model gets of such an object.
-                result = dataclasses.replace(result, output=str(result.output))
+                result = dataclasses.replace(result, output=text_or_files(result.output))
         return {"result": result}
 
     run = _running.get()
@@ -354,7 +365,7 @@ def _settled_result(output: object) -> dict[str, object]:
 
 
 def _text_of_output(original: Original, output: object) -> Any:
-    converted = original(output)
+    converted = output_with_files(output, original) or original(output)
     run = _running.get(None)
     return run.texts[id(output)][1] if run and id(output) in run.texts and isinstance(converted, str) else converted
 

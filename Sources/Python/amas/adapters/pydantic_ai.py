@@ -2,6 +2,7 @@
 
 # mypy: disable-error-code="import-not-found, misc, no-any-return"
 
+import dataclasses
 import functools
 import uuid
 from collections.abc import AsyncIterable, Awaitable, Callable
@@ -9,6 +10,7 @@ from contextvars import ContextVar
 from decimal import Decimal
 from typing import Any
 
+from .._values.files import restore_files
 from ..checkpoint import AS_CALLED, RecordedAs
 from ..context import current
 from ..errors import Interrupted, NonRetryableError
@@ -51,14 +53,16 @@ with importing(PACKAGE):
     from pydantic_ai.usage import RunUsage
 
     from ._backtests import CALLBACK, INTERNAL, model_turn, response, running_backtest
+    from ._files import is_gateway
     from ._memory import check_limit
     from ._public import showing_tool
+    from ._pydantic_files import messages_for_model, result_with_files, with_files
     from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering
     from ._recordings import record
     from ._runs import Run, Tool, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
     from ._shared_state import tool_step
 
-__all__ = ["Durability", "gateway_model"]
+__all__ = ["Durability", "gateway_model", "with_files"]
 
 # An attribute of the models that `gateway_model` returns.
 IS_GATEWAY: str = "_amas_is_gateway"
@@ -263,7 +267,8 @@ async def _call_tool(
         with showing_tool(tool, arguments_of_call(ctx)) as described:
             result = await body()
             described.update(finish_tool_call(tool, ctx, result))
-        return {"result": result}
+        # PydanticAI has turned the files in the result into JSON.
+        return {"result": restore_files(result)}
 
     title = _tool_title(tool, ctx.run_step, ctx.tool_call_id)
     called = Tool(tool, ctx.tool_call_id, lambda output: {"result": {"kind": "tool_content_result", "result": output}})
@@ -298,6 +303,8 @@ def _wrap_framework() -> None:
     with requiring(PACKAGE):
         wrap(Agent, "iter", _iterate, "user_prompt", "message_history")
         wrap(Durability, "_effective_event_stream_handler", _stream_handler)
+        for operation in "_model_request_operation", "_model_request_stream_operation", "_count_tokens_operation":
+            wrap(Durability, operation, _send_messages, "params")
         wrap(ToolManager, "_raw_execute", _execute_tool, "validated")
         wrap(RunUsage, "__setattr__", _record_counter)
         wrap(RunUsage, "incr", _record_details, "incr_usage")
@@ -320,7 +327,20 @@ async def _execute_tool(original: Callable[..., Any], manager: Any, validated: A
         refuse("the agent's tools are not durable; give it capabilities=[Durability()]")
     if not is_durable or validated.tool.tool_def.durable is False:
         await before_unrecorded_tool(validated.call.tool_name)
-    return await original(manager, validated, **options)
+    return result_with_files(await original(manager, validated, **options))
+
+
+async def _send_messages(original: Callable[..., Any], durability: Durability, params: Any) -> Any:
+    """It runs inside the request's checkpoint, so a replay downloads no file."""
+
+    async def uses_gateway() -> bool:
+        model = await durability._resolve_model_for_request(params.model_id, params.run_context)
+        return all(map(is_gateway, _urls_of(model)))
+
+    messages = await messages_for_model(params.messages, uses_gateway)
+    return await original(
+        durability, params if messages is params.messages else dataclasses.replace(params, messages=messages)
+    )
 
 
 def _record_counter(original: Callable[..., None], usage: Any, name: str, value: Any) -> None:
