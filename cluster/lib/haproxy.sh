@@ -99,7 +99,7 @@ backend nodes
   # Workers' calls are safe to repeat. A heartbeat must get past a paused node before its lease expires.
   http-request set-timeout server 3s if { path_beg /api/v1/work/ }
   http-request set-timeout server 70s if { path_beg /api/v1/work/ } { req.hdr(Content-Length) -m int gt 65536 }
-  http-request set-timeout server 70s if { path /api/v1/work/value /api/v1/work/upload /api/v1/work/file /api/v1/work/create_file /api/v1/work/job /api/v1/work/children /api/v1/work/join } or { path_end /data /resume /move /export }
+  http-request set-timeout server 70s if { path /api/v1/work/value /api/v1/work/upload /api/v1/work/file /api/v1/work/create_file /api/v1/work/job /api/v1/work/children /api/v1/work/join } or { path_end /data /resume /move /export } or { path_reg ^/api/v1/tasks/[^/]+/directory }
   http-request set-timeout server 1s if { path /api/v1/work/heartbeat }
   http-request set-timeout server 35s if { path /api/v1/work/claim /api/v1/work/wait } waits
   http-request set-timeout server req.hdr(Prefer),field(2,=),mul(1000),add(2000) if { path /api/v1/work/claim /api/v1/work/wait } { req.hdr(Prefer),field(2,=) -m int 0:30 }

@@ -68,7 +68,7 @@ metadata:
   name: amas-work
   annotations:
     nginx.ingress.kubernetes.io/proxy-read-timeout: "35"
-    nginx.ingress.kubernetes.io/proxy-body-size: 100m
+    nginx.ingress.kubernetes.io/proxy-body-size: 4096m
     nginx.ingress.kubernetes.io/proxy-next-upstream: error timeout http_503 non_idempotent
 spec:
   tls:

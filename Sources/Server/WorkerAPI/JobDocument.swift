@@ -20,6 +20,7 @@ struct JobDocument {
         (name: "tool_call_ids", since: ClusterState.onceCheckpointsSince),
         (name: "verdicts", since: ClusterState.verdictsSince),
         (name: "files", since: ClusterState.filesSince),
+        (name: "directories", since: ClusterState.directoriesSince),
     ]
 
     private let job: JobView

@@ -16,7 +16,7 @@ extension Schemas {
                 [
                     "key": string, "turn": integer, "sender": string, "message": anything, "state": anything,
                     "history_length": integer, "unfinished_turns": list(of: unfinishedTurn),
-                ], optional: ["files": files])
+                ], optional: ["files": files, "directory": record(["key": string, "packs": packs])])
         ),
     ]
 
@@ -27,7 +27,7 @@ extension Schemas {
     static let conversationChange: JSONValue = object(
         [
             "state": anything, "append": boundedList(of: anything, 0...ConversationLimits.itemsPerChange),
-            "replace": boolean,
+            "replace": boolean, "directory": packs,
         ], isClosed: true)
 
     private static let unfinishedTurn: JSONValue = record(

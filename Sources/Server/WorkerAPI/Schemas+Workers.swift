@@ -85,7 +85,7 @@ extension Schemas {
             "lease": lease, "name": checkpointName, "value": anything, "error": ["type": "object"],
             "pending": ["const": true], "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
             "ended": leaseSeconds, "tool": checkpointName, "cancel_child": text(1...Limits.version1.identifierBytes),
-            "tool_call_id": checkpointName, "once": word(["started", "unknown"]),
+            "tool_call_id": checkpointName, "once": word(["started", "unknown"]), "directory": newSnapshot,
         ], required: ["lease", "name"], isClosed: true,
         others: ["oneOf": [["required": ["value"]], ["required": ["error"]], ["required": ["pending"]]]])
 
@@ -101,7 +101,7 @@ extension Schemas {
             optional: [
                 "value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean,
                 "discarded": boolean, "follows_dropped_message": boolean,
-                "once": word(["started", "unknown", "settled"]),
+                "once": word(["started", "unknown", "settled"]), "directory": record(["packs": packs]),
             ]))
 
     static let notedParts = list(of: record(["name": string, "note": string]))

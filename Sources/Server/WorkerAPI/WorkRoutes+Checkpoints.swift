@@ -25,7 +25,7 @@ extension WorkRoutes {
     func checkpoint(_ call: Call, isBatched: Bool) async throws(Problem) -> Answer {
         let known = [
             "lease", "name", "value", "error", "pending", "call", "started", "ended", "tool", "tool_call_id",
-            "cancel_child", "once",
+            "cancel_child", "once", "directory",
         ]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value", "error"])
         var fields = BodyFields(body)
@@ -38,9 +38,14 @@ extension WorkRoutes {
         let toolCallID = fields.text("tool_call_id", 1...Limits.version1.checkpointNameBytes)
         let child = fields.text("cancel_child", 1...Limits.version1.identifierBytes)
         if child != nil, details.contentCode != .value { fields.refuse("cancel_child", "needs a value") }
+        if body["directory"] != nil, details.contentCode == .pending {
+            fields.refuse("directory", "needs a value or an error")
+        }
         try fields.check()
+        if let snapshot = body["directory"] { details.directory = try DirectorySnapshot(checkpointField: snapshot) }
         let step = try await lease(text, call)
         let job = step.job
+        if details.hasDirectory { try cluster.state.require(version: ClusterState.directoriesSince, for: "directory") }
         if details.onceCode != .unspecified {
             try cluster.state.require(version: ClusterState.onceCheckpointsSince, for: "once")
         }
@@ -182,6 +187,7 @@ extension CheckpointView {
         json.field("sequence", record.sequence)
         if record.isDiscarded { json.field("discarded", true) }
         if record.followsDroppedMessage { json.field("follows_dropped_message", true) }
+        if details.hasDirectory { json.field("directory", object: { $0.field("packs", strings: details.directory.packs) }) }
         switch details.onceCode {
         case .started: json.field("once", "started")
         case .unknown: json.field("once", "unknown")

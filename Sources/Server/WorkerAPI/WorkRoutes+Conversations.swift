@@ -79,6 +79,13 @@ extension WorkRoutes {
             if !leased.turn.files.isEmpty { json.field("files", raw: leased.turn.files.json.written()) }
             json.field("state", raw: value.isEmpty ? nil : value)
             json.field("history_length", leased.conversation.historyLength)
+            if leased.state.machineVersion >= ClusterState.directoriesSince {
+                json.name("directory")
+                json.object { json in
+                    json.field("key", leased.conversation.directoryKey)
+                    json.field("packs", strings: leased.conversation.directory.packs)
+                }
+            }
             json.name("unfinished_turns")
             json.array(of: unfinished) { $0.raw($1) }
         }
@@ -142,10 +149,14 @@ extension WorkRoutes {
         }
         let text = Array(call.body[field.range])
         let body = try JSONNode.body(text, limits, opaque: ["state", "append"]).node
-        var fields = try body.fields(["state", "append", "replace"], at: "conversation")
+        var fields = try body.fields(["state", "append", "replace", "directory"], at: "conversation")
         var change = ConversationChange()
         change.replacesHistory = fields.flag("replace") ?? false
         try fields.check(within: "conversation")
+        if let packs = body["directory"] {
+            try cluster.state.require(version: ClusterState.directoriesSince, for: "directory")
+            change.directory = try DirectorySnapshot(packs: packs, at: "conversation.directory")
+        }
         if let state = body["state"] {
             try Self.limit("the bytes of a conversation's state", state.range.count, to: ConversationLimits.stateBytes)
             change.state = Payload(bytes: text[state.range])
@@ -165,5 +176,14 @@ extension WorkRoutes {
     private static func limit(_ subject: String, _ count: Int, to limit: UInt64) throws(Problem) {
         guard count > limit else { return }
         throw Problem(.tooLarge, "the limit for \(subject) is \(limit), not \(count); \(LeasedStep.largeDataRemedy)")
+    }
+}
+
+extension ConversationRecord {
+    private static let directoryKeyDigits = 24
+
+    /// Names its directory on a worker's disk. A later conversation of the same name gets another.
+    fileprivate var directoryKey: String {
+        "conversation-\(digest.description.prefix(Self.directoryKeyDigits))-\(String(incarnation, radix: 16))"
     }
 }

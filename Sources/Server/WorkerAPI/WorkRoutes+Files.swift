@@ -33,7 +33,11 @@ extension WorkRoutes {
         let job = try await readingLease(text, call).job
         let key = job.task.key
         let user = try await recordedStep(of: job)?.task.spec.createdBy ?? job.task.spec.createdBy
-        let destination = FileDestination(try await fileAccess.owner(of: key), tenant: key.tenant, user: user)
+        var destination = FileDestination(try await fileAccess.owner(of: key), tenant: key.tenant, user: user)
+        destination.isPack = call.query["media_type"] == FileReference.packType
+        if destination.isPack, call.query["name"] != FileReference.packName(ofTask: key.id) {
+            throw .badRequest("name", "must be \(FileReference.packName(ofTask: key.id)) for a directory's pack")
+        }
         return try await fileAccess.receive(call, at: destination)
     }
 

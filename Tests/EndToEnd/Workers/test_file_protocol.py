@@ -59,8 +59,11 @@ def stored_rows(cluster):
 
 @pytest.fixture
 def hold(cluster, queue):
-    cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
-    return lambda **fields: Holder(cluster, queue.name, **fields)
+    def new_holder(**fields):
+        cluster.api("PATCH", f"/agents/{queue.name}", {"conversation": True})
+        return Holder(cluster, queue.name, **fields)
+
+    return new_holder
 
 
 def turn(queue):

@@ -10,7 +10,7 @@ struct TaskCommand: ParsableCommand {
         subcommands: [
             Submit.self, Batch.self, Get.self, WorkerData.self, Watch.self, Explain.self, Logs.self, List.self,
             Errors.self, Resume.self, Execute.self, Approve.self, Reject.self, Cancel.self, Delete.self, Feedback.self,
-            Findings.self, Stream.self, Send.self, Messages.self, Children.self, Move.self, Export.self,
+            Findings.self, Stream.self, Send.self, Messages.self, Children.self, Move.self, Export.self, Files.self,
         ])
 
     struct Execute: AsyncParsableCommand, TaskIDArgument {

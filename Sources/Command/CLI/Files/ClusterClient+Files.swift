@@ -9,18 +9,19 @@ extension ClusterClient {
 
     /// Streams a stored file to disk. It appears there only if its digest is right, and never replaces another file.
     /// - Parameters:
+    ///   - route: the path and query of the request; by default those of an ordinary file.
     ///   - sha256: the digest in the file's reference; by default the one in the response.
     ///   - destination: returns the path, given the name in the response.
     /// - Returns: the path.
     func save(
-        file id: String, sha256: String? = nil, destination: @escaping (String) -> String
+        file id: String, route: String? = nil, sha256: String? = nil, destination: @escaping (String) -> String
     ) async throws -> String {
         var headers: [HTTPHeader] = []
         var path = ""
         var draft: DurableFile.Draft?
         var digest = StreamDigest()
         do throws(CommandFailure) {
-            try await download("/api/v1/files/\(id.percentEncoded)") { piece in
+            try await download(route ?? "/api/v1/files/\(id.percentEncoded)") { piece in
                 let target = try draft ?? DurableFile.Draft(of: path, mode: Self.fileMode, force: false)
                 draft = target
                 try target.append(piece)

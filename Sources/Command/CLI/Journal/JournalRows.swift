@@ -95,13 +95,19 @@ struct JournalRows {
         return [start, TimelineRow(time: entry["ended_at"], what: what, id: "\(entry["id"]) end")]
     }
 
+    private func changedFiles(_ entry: Entry) -> String {
+        guard let count = entry.value["changed_file_count"]?.integerValue, count > 0 else { return "" }
+        let paths = entry.value["changed_files"]?.arrayValue?.compactMap(\.stringValue) ?? []
+        return "changed files (\(count))" + (paths.isEmpty ? "" : ": \(shortened(paths.joined(separator: ", ")))")
+    }
+
     private func checkpoint(_ entry: Entry) -> TimelineRow {
         var value = labelled("value", entry.value["value"])
         if !entry["value_preview"].isEmpty {
             let size = Terminal.size(Int(clamping: entry.value["value_bytes"]?.integerValue ?? 0))
             value = "start of the value (\(size)): \(shortened(entry["value_preview"]))"
         }
-        let details = [value, labelled("arguments", entry.value["arguments"]), entry.error]
+        let details = [value, labelled("arguments", entry.value["arguments"]), changedFiles(entry), entry.error]
         return entry.row("checkpoint \(entry["name"]) \(entry["status"])\(entry.after)", details)
     }
 

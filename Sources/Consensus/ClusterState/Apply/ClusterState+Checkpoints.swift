@@ -149,6 +149,7 @@ extension ClusterState {
 
     func isValid(_ details: CheckpointDetails, with value: Payload) -> Bool {
         guard details.call.utf8.count <= limits.callBytes, details.hasValidOnceCode else { return false }
+        guard !details.hasDirectory || details.directory.isValid else { return false }
         switch details.contentCode {
         case .value:
             let file = details.file
@@ -264,7 +265,7 @@ extension CheckpointDetails {
     /// A worker of protocol 1 knows neither errors nor files, and may number repeated names differently.
     func needsProtocolTwo(under name: String) -> Bool {
         contentCode == .error || hasFile && !hasModelCaller || !call.isEmpty && name.utf8.contains(UInt8(ascii: "#"))
-            || onceCode != .unspecified
+            || onceCode != .unspecified || hasDirectory && !hasModelCaller
     }
 }
 

@@ -153,6 +153,8 @@ extension ClusterState {
     public static let verdictsSince: UInt32 = 14
     /// Tasks and messages have files, and conversation tokens can upload them.
     public static let filesSince: UInt32 = 14
+    /// A checkpoint and a turn can commit a snapshot of the agent's directory.
+    public static let directoriesSince: UInt32 = 14
 
     // MARK: Active features
 

@@ -145,12 +145,14 @@ extension Command.OneOf_Body {
                 needs(Version.journalSince, if: !command.forgotten.isEmpty),
                 needs(Version.workerVersionsSince, if: command.report.failure.reasonCode == .diverged),
                 needs(Version.onceCheckpointsSince, if: command.report.failure.reasonCode == .outcomeUnknown),
+                needs(Version.directoriesSince, if: command.conversation.hasDirectory),
                 needs(Version.conversationsSince, if: command.hasConversation))
         case .checkpointSaved(let command):
             max(
                 Version.workersSince,
                 needs(Version.journalSince, if: command.hasDetails),
                 needs(Version.onceCheckpointsSince, if: command.details.onceCode != .unspecified),
+                needs(Version.directoriesSince, if: command.details.hasDirectory),
                 needs(Version.agentControlSince, if: !command.cancelledChild.isEmpty))
         case .approvalRequested(let command):
             max(

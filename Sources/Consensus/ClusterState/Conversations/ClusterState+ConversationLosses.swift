@@ -240,6 +240,7 @@ extension ConversationRecord {
         historyStart = head.historyStart
         lastReplacingTask = head.lastReplacingTask
         stateVersion = head.stateVersion
+        if head.hasDirectory { directory = head.directory }
         historyEnd = head.historyEnd
         expiresAt = head.expiresAt
         gaps = head.gaps

@@ -151,7 +151,7 @@ extension ClusterState {
     func rejection(of change: ConversationChange, by key: TaskKey, _ report: StepCompleted) -> Rejection? {
         let limit = ConversationLimits.changeBytes
         guard isTurn(key), report.outcomeCode == .completed, change.length <= limit,
-            change.items.count <= ConversationLimits.itemsPerChange,
+            change.items.count <= ConversationLimits.itemsPerChange, change.directory.isValid,
             change.state.problem(limit: ConversationLimits.stateBytes) == nil,
             change.items.allSatisfy({ !$0.isEmpty && $0.problem(limit: limit) == nil })
         else { return .invalid(field: "conversation") }
@@ -164,6 +164,7 @@ extension ClusterState {
         guard var conversation = turn(of: key)?.conversation else { return }
         if change.hasState { conversation.state = keep(change.state) }
         if change.hasState, supportsVerdicts { conversation.stateVersion = version }
+        if change.hasDirectory { conversation.directory = change.directory }
         if change.replacesHistory {
             conversation.clearHistory()
             conversation.lastReplacingTask = key.id

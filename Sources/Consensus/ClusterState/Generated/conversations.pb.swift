@@ -192,11 +192,22 @@ public nonisolated struct ConversationChange: Sendable {
 
   public var replacesHistory: Bool = false
 
+  /// Absent if unchanged (since 14).
+  public var directory: DirectorySnapshot {
+    get {_directory ?? DirectorySnapshot()}
+    set {_directory = newValue}
+  }
+  /// Returns true if `directory` has been explicitly set.
+  public var hasDirectory: Bool {self._directory != nil}
+  /// Clears the value of `directory`. Subsequent reads from it will return its default value.
+  public mutating func clearDirectory() {self._directory = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _state: Payload? = nil
+  fileprivate var _directory: DirectorySnapshot? = nil
 }
 
 /// If the conversation has left the state, the proposer has checked that it exists.
@@ -429,6 +440,16 @@ public nonisolated struct ConversationRecord: @unchecked Sendable {
     get {_storage._stateVersion}
     set {_uniqueStorage()._stateVersion = newValue}
   }
+
+  /// As the last completed turn has left it (since 14).
+  public var directory: DirectorySnapshot {
+    get {_storage._directory ?? DirectorySnapshot()}
+    set {_uniqueStorage()._directory = newValue}
+  }
+  /// Returns true if `directory` has been explicitly set.
+  public var hasDirectory: Bool {_storage._directory != nil}
+  /// Clears the value of `directory`. Subsequent reads from it will return its default value.
+  public mutating func clearDirectory() {_uniqueStorage()._directory = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -877,7 +898,7 @@ nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ConversationChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationChange"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{1}items\0\u{3}replaces_history\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{1}items\0\u{3}replaces_history\0\u{2}W\u{6}directory\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -888,6 +909,7 @@ nonisolated extension ConversationChange: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularMessageField(value: &self._state) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.replacesHistory) }()
+      case 410: try { try decoder.decodeSingularMessageField(value: &self._directory) }()
       default: break
       }
     }
@@ -907,6 +929,9 @@ nonisolated extension ConversationChange: SwiftProtobuf.Message, SwiftProtobuf._
     if self.replacesHistory != false {
       try visitor.visitSingularBoolField(value: self.replacesHistory, fieldNumber: 3)
     }
+    try { if let v = self._directory {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 410)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -915,6 +940,7 @@ nonisolated extension ConversationChange: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._state != rhs._state {return false}
     if lhs.items != rhs.items {return false}
     if lhs.replacesHistory != rhs.replacesHistory {return false}
+    if lhs._directory != rhs._directory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -962,7 +988,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0\u{3}recent_messages\0\u{1}tentative\0\u{4}w\u{4}last_replacing_task\0\u{4}<state_version\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0\u{3}recent_messages\0\u{1}tentative\0\u{4}w\u{4}last_replacing_task\0\u{4}<state_version\0\u{2}\u{a}directory\0")
 
   fileprivate class _StorageClass {
     var _incarnation: UInt64 = 0
@@ -996,6 +1022,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
     var _tentative: TentativeLoad? = nil
     var _lastReplacingTask: String = String()
     var _stateVersion: String = String()
+    var _directory: DirectorySnapshot? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1037,6 +1064,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       _tentative = source._tentative
       _lastReplacingTask = source._lastReplacingTask
       _stateVersion = source._stateVersion
+      _directory = source._directory
     }
   }
 
@@ -1086,6 +1114,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         case 29: try { try decoder.decodeSingularMessageField(value: &_storage._tentative) }()
         case 340: try { try decoder.decodeSingularStringField(value: &_storage._lastReplacingTask) }()
         case 400: try { try decoder.decodeSingularStringField(value: &_storage._stateVersion) }()
+        case 410: try { try decoder.decodeSingularMessageField(value: &_storage._directory) }()
         default: break
         }
       }
@@ -1191,6 +1220,9 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._stateVersion.isEmpty {
         try visitor.visitSingularStringField(value: _storage._stateVersion, fieldNumber: 400)
       }
+      try { if let v = _storage._directory {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 410)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1232,6 +1264,7 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._tentative != rhs_storage._tentative {return false}
         if _storage._lastReplacingTask != rhs_storage._lastReplacingTask {return false}
         if _storage._stateVersion != rhs_storage._stateVersion {return false}
+        if _storage._directory != rhs_storage._directory {return false}
         return true
       }
       if !storagesAreEqual {return false}

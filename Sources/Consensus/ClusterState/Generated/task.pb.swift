@@ -527,6 +527,25 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
+/// A state of an agent's directory (since 14).
+public nonisolated struct DirectorySnapshot: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The IDs of the files that give the tree if they are unpacked in this order.
+  public var packs: [String] = []
+
+  /// For the journal: some of the paths that a checkpoint has changed, and the number of all.
+  public var changed: [String] = []
+
+  public var changedCount: UInt32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 /// Names a file in the file store. The state never has its bytes.
 public nonisolated struct FileReference: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -1120,6 +1139,47 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension DirectorySnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DirectorySnapshot"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}packs\0\u{1}changed\0\u{3}changed_count\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.packs) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.changed) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.changedCount) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.packs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.packs, fieldNumber: 1)
+    }
+    if !self.changed.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.changed, fieldNumber: 2)
+    }
+    if self.changedCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.changedCount, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: DirectorySnapshot, rhs: DirectorySnapshot) -> Bool {
+    if lhs.packs != rhs.packs {return false}
+    if lhs.changed != rhs.changed {return false}
+    if lhs.changedCount != rhs.changedCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

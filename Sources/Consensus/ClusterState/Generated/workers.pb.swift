@@ -900,6 +900,17 @@ public nonisolated struct CheckpointDetails: @unchecked Sendable {
     set {_uniqueStorage()._onceCode = newValue}
   }
 
+  /// Absent if the checkpoint has left the directory as it was. In the hidden recording of a turn, it is the directory
+  /// that the turn began with (since 14).
+  public var directory: DirectorySnapshot {
+    get {_storage._directory ?? DirectorySnapshot()}
+    set {_uniqueStorage()._directory = newValue}
+  }
+  /// Returns true if `directory` has been explicitly set.
+  public var hasDirectory: Bool {_storage._directory != nil}
+  /// Clears the value of `directory`. Subsequent reads from it will return its default value.
+  public mutating func clearDirectory() {_uniqueStorage()._directory = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -2320,7 +2331,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0\u{4}U\u{1}model_caller\0\u{4}z\u{3}model_call\0\u{3}is_only_recorded\0\u{4};once_code\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0\u{4}U\u{1}model_caller\0\u{4}z\u{3}model_call\0\u{3}is_only_recorded\0\u{4};once_code\0\u{2}\u{a}directory\0")
 
   fileprivate class _StorageClass {
     var _contentCode: CheckpointContentCode = .value
@@ -2332,6 +2343,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
     var _modelCall: ModelTotals? = nil
     var _isOnlyRecorded: Bool = false
     var _onceCode: OnceCode = .unspecified
+    var _directory: DirectorySnapshot? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2351,6 +2363,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
       _modelCall = source._modelCall
       _isOnlyRecorded = source._isOnlyRecorded
       _onceCode = source._onceCode
+      _directory = source._directory
     }
   }
 
@@ -2378,6 +2391,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
         case 340: try { try decoder.decodeSingularMessageField(value: &_storage._modelCall) }()
         case 341: try { try decoder.decodeSingularBoolField(value: &_storage._isOnlyRecorded) }()
         case 400: try { try decoder.decodeSingularEnumField(value: &_storage._onceCode) }()
+        case 410: try { try decoder.decodeSingularMessageField(value: &_storage._directory) }()
         default: break
         }
       }
@@ -2417,6 +2431,9 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._onceCode != .unspecified {
         try visitor.visitSingularEnumField(value: _storage._onceCode, fieldNumber: 400)
       }
+      try { if let v = _storage._directory {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 410)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2436,6 +2453,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._modelCall != rhs_storage._modelCall {return false}
         if _storage._isOnlyRecorded != rhs_storage._isOnlyRecorded {return false}
         if _storage._onceCode != rhs_storage._onceCode {return false}
+        if _storage._directory != rhs_storage._directory {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -33,12 +33,12 @@ async function hasDigest(bytes: ArrayBuffer, expected: string | null): Promise<b
   return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("") === expected;
 }
 
-async function fetchFile(id: string, token: string, signal?: AbortSignal): Promise<FileContent> {
+async function fetchFile(path: string, token: string, signal?: AbortSignal): Promise<FileContent> {
   let response: Response;
   let bytes: ArrayBuffer;
   try {
     const headers = { Authorization: `Bearer ${token}` };
-    response = await fetch(`/api/v1/files/${encodeURIComponent(id)}`, { headers, cache: "no-store", signal });
+    response = await fetch(path, { headers, cache: "no-store", signal });
     bytes = await response.arrayBuffer();
   } catch {
     throw new ApiError(0, "unreachable", "The download was interrupted. Try it again");
@@ -54,7 +54,12 @@ async function fetchFile(id: string, token: string, signal?: AbortSignal): Promi
 }
 
 export function readFile(id: string, signal?: AbortSignal): Promise<FileContent> {
-  return withCredential((token) => fetchFile(id, token, signal));
+  return withCredential((token) => fetchFile(`/api/v1/files/${encodeURIComponent(id)}`, token, signal));
+}
+
+export function readPack(path: { task_id: string; file_id: string }, step?: string): Promise<FileContent> {
+  const url = address("/api/v1/tasks/{task_id}/directory/{file_id}", { path, query: { step } });
+  return withCredential((token) => fetchFile(url, token));
 }
 
 export async function uploadFile(

@@ -518,6 +518,9 @@ export interface Schemas {
     }>;
     "checkpoints": Array<{
       "call": string | null;
+      "directory"?: {
+        "packs": Array<string>;
+      };
       "discarded"?: boolean;
       "error"?: Record<string, unknown>;
       "follows_dropped_message"?: boolean;
@@ -804,6 +807,10 @@ export interface Schemas {
     "deliveries": Array<Schemas["Delivery"]>;
     "next_cursor": string | null;
     "total": number;
+  };
+  "Directory": {
+    "checkpoint": string | null;
+    "packs": Array<Schemas["File"]>;
   };
   "Drain": {
     "drain"?: boolean;
@@ -1205,6 +1212,8 @@ export interface Schemas {
     "arguments"?: unknown;
     "attempt": number | null;
     "changed"?: boolean;
+    "changed_file_count"?: number;
+    "changed_files"?: Array<string>;
     "checkpoint"?: string | null;
     "children"?: number;
     "cost_usd"?: number;
@@ -1271,6 +1280,7 @@ export interface Schemas {
   };
   "JournalMessage": {
     "attachments"?: Array<string>;
+    "files"?: Array<Schemas["File"]>;
     "reasoning"?: string;
     "role": string;
     "text": string;
@@ -1335,6 +1345,10 @@ export interface Schemas {
     "trained_on"?: number;
   };
   "LeasedTurn": {
+    "directory"?: {
+      "key": string;
+      "packs": Array<string>;
+    };
     "files"?: Array<Schemas["File"]>;
     "history_length": number;
     "key": string;
@@ -2401,6 +2415,9 @@ export interface Schemas {
       }>;
       "checkpoints": Array<{
         "call": string | null;
+        "directory"?: {
+          "packs": Array<string>;
+        };
         "discarded"?: boolean;
         "error"?: Record<string, unknown>;
         "follows_dropped_message"?: boolean;
@@ -3793,6 +3810,30 @@ export interface Operations {
       };
     };
     "response": Schemas["AnyValue"];
+  };
+  "GET /api/v1/tasks/{task_id}/directory": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "at"?: string;
+        "step"?: string;
+      };
+    };
+    "response": Schemas["Directory"];
+  };
+  "GET /api/v1/tasks/{task_id}/directory/{file_id}": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+        "file_id": string | number;
+      };
+      "query"?: {
+        "step"?: string;
+      };
+    };
+    "response": null;
   };
   "GET /api/v1/tasks/{task_id}/events": {
     "options": {

@@ -62,7 +62,9 @@ package struct FileAccess: RequestHandler {
     package func ownerStatus(of file: StoredFile) async -> FileOwner.Status {
         do throws(Problem) {
             let store = try store()
-            switch try await Problem.reporting({ try await store.open(file) }).owner {
+            let opened = try await Problem.reporting { try await store.open(file) }
+            if opened.reference.isPack { return await status(ofPack: opened) }
+            switch opened.owner {
             case .user: return .absent
             case .task(let id):
                 guard let key = TaskKey(tenant: file.tenant, id: id) else { return .absent }
@@ -101,8 +103,11 @@ package struct FileAccess: RequestHandler {
         }
     }
 
-    /// Users read a history only in its redacted form, and a file is not redacted.
+    /// Users read a history and a directory only with the rights of a worker, because these are not redacted.
     func requireUnredactedAccess(to file: Attachment, _ call: Call) throws(Problem) {
+        guard !file.reference.isPack else {
+            throw Problem(.forbidden, "the file is a part of an agent's directory; get that with amas task files")
+        }
         guard file.reference.name == Self.historyItemName, !call.caller.may(.workQueues) else { return }
         throw Problem(
             .forbidden,
@@ -137,7 +142,9 @@ extension Problem {
         switch error {
         case .store(let cause): self.init(cause)
         case .sealing(let cause): self.init(cause.isLocal ? .notReady : .storeUnavailable, cause.description)
-        case .tooLarge(let limit):
+        case .tooLarge(let limit, isPack: true):
+            self.init(.tooLarge, "a directory's pack can have at most \(limit >> 20) MiB (inputs.directory_megabytes)")
+        case .tooLarge(let limit, isPack: false):
             self.init(.tooLarge, "a file can have at most \(limit >> 20) MiB (inputs.file_megabytes)")
         case .overTokenLimit(let bytes):
             self.init(.tooLarge, "this token can upload \(bytes >> 20) MiB in sum (file_megabytes)")

@@ -17,6 +17,10 @@ struct InputSettings: SettingGroup {
             "Maximum size of one file of a task or a conversation."
         ),
         (
+            "inputs.directory_megabytes", 1...1 << 20, FileLimits().packBytes >> 20,
+            "Maximum compressed size of what one checkpoint stores of an agent's directory."
+        ),
+        (
             "inputs.quota_megabytes", 1...1 << 30, FileLimits().quotaBytes >> 20,
             "Maximum total size of one user's uploads, files, large checkpoints and large results."
         ),
@@ -110,6 +114,7 @@ struct InputSettings: SettingGroup {
             self["inputs.upload_megabytes"] << 20, self["inputs.quota_megabytes"] << 20
         )
         limits.attachmentBytes = self["inputs.file_megabytes"] << 20
+        limits.packBytes = self["inputs.directory_megabytes"] << 20
         limits.uploadLifetime = .seconds(self["inputs.upload_hours"] * 3_600)
         limits.findingsLifetime = .seconds(self["inputs.findings_days"] * 86_400)
         return limits

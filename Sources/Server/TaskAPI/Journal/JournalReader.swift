@@ -139,7 +139,11 @@ extension JournalEntry {
     fileprivate var attachmentPositions: [Position] {
         switch kind {
         case .attempt: return [position.supplement]
-        case .checkpoint: return content == nil ? [position.supplement] : []
+        case .checkpoint:
+            let hasOutcome = ["value", "value_preview", "error"].contains { name in
+                content.flatMap { RawJSON.member(name, of: $0) } != nil
+            }
+            return hasOutcome ? [] : [position.supplement]
         case .modelCall:
             return ["prompt", "tools"].flatMap { field -> [Position] in
                 let ids = content.flatMap { RawJSON.member(field, of: $0) }.flatMap { JSONValue.read(Array($0)) }

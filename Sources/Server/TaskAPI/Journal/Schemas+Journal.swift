@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import JSON
 import Storage
 
@@ -21,7 +22,7 @@ extension Schemas {
             record(
                 ["role": string, "text": string],
                 optional: [
-                    "tool_call_id": string, "reasoning": string, "attachments": list(of: string),
+                    "tool_call_id": string, "reasoning": string, "attachments": list(of: string), "files": files,
                     "tool_calls": list(of: record(["id": string, "name": string, "arguments": string])),
                 ])
         ),
@@ -36,6 +37,7 @@ extension Schemas {
         optional: [
             "worker": nullable(string), "node": nullable(string), "traceback": string,
             "value": anything, "value_preview": string, "value_bytes": integer, "replayed": boolean,
+            "changed_files": list(of: string), "changed_file_count": integer,
             "subject": nullable(string), "decided_by": nullable(string), "reason": nullable(string),
             "details": ["type": "object"],
             "provider": nullable(string), "tokens": record(["input": integer, "output": integer]), "cost_usd": number,

@@ -44,6 +44,12 @@ extension WorkRoutes {
         command.name = "\(prefix)\(step.job.record.claims)"
         // This hides the row from workers and the journal.
         command.details.modelCaller.callID = "record"
+        // The record keeps the packs that the turn began with.
+        if prefix == RecordedStep.turnPrefix, let conversation = cluster.state.turn(of: step.key)?.conversation,
+            conversation.hasDirectory
+        {
+            command.details.directory = conversation.directory
+        }
         guard step.checkpoint(named: command.name) == nil else { return }
         do {
             _ = try await step.store(content(), as: command, counting: checkpoints)

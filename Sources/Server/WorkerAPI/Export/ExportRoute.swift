@@ -10,12 +10,12 @@ import Workers
 
 /// Exports what a replay of a task needs. The values are not redacted, so the caller needs a worker's rights too.
 package struct ExportRoute: RouteGroup, RequestHandler {
-    private let work: WorkRoutes
+    let work: WorkRoutes
 
     package init(_ work: WorkRoutes) { self.work = work }
 
     package var context: APIContext { work.context }
-    package var schemas: [NamedSchema] { Schemas.exports }
+    package var schemas: [NamedSchema] { Schemas.exports + Schemas.directories }
 
     package var routes: [Route] {
         [
@@ -27,7 +27,7 @@ package struct ExportRoute: RouteGroup, RequestHandler {
                     .init(200, "The export.", schema: "TaskExport"),
                     .init(409, "The task has no worker step that can continue.", schema: "Problem"),
                 ], handler: export)
-        ]
+        ] + directoryRoutes
     }
 
     private func export(_ call: Call) async throws(Problem) -> Answer {
@@ -43,7 +43,7 @@ package struct ExportRoute: RouteGroup, RequestHandler {
         }
         let jobs = state.activeWorkerSteps(of: task).map { state.nextJob(forStep: $0, of: task) }
         guard !jobs.isEmpty else { throw Problem(.wrongState, "the task has no unfinished step for a worker") }
-        for job in jobs { try requireWork(on: job, call, in: live) }
+        for job in jobs { try requireWork(on: job.record.queue, agent: job.plan.agent, call, in: live) }
         let turn = task.spec.isTurn ? try await Problem.offLoop { try await start(ofTurn: key, in: state) } : nil
         note(.done, "task/\(key.id)", call)
         let export = TaskExport(
@@ -71,16 +71,15 @@ package struct ExportRoute: RouteGroup, RequestHandler {
         return recording
     }
 
-    private func requireWork(on job: JobView, _ call: Call, in state: ClusterState) throws(Problem) {
-        try work.require(job.record.queue, call.caller)
+    func requireWork(on queue: String, agent id: String, _ call: Call, in state: ClusterState) throws(Problem) {
+        try work.require(queue, call.caller)
         guard call.caller.scope != nil else { return }
-        guard let agent = state.agent(tenant: call.tenant, id: job.plan.agent),
-            call.caller.reaches(agent.record.ownership)
-        else { throw Problem(.forbidden, "the agent \(job.plan.agent) belongs to another team, or was deleted") }
+        guard let agent = state.agent(tenant: call.tenant, id: id), call.caller.reaches(agent.record.ownership)
+        else { throw Problem(.forbidden, "the agent \(id) belongs to another team, or was deleted") }
     }
 
     /// Nil if neither the live state nor PostgreSQL has the checkpoints.
-    private func state(withCheckpointsOf key: TaskKey, _ live: ClusterState) async throws(Problem) -> ClusterState? {
+    func state(withCheckpointsOf key: TaskKey, _ live: ClusterState) async throws(Problem) -> ClusterState? {
         if let record = live.task(key)?.record {
             if record.isRestoring { throw .restoring }
             if record.status.isTerminal, !record.isResumable { return nil }

@@ -11,6 +11,8 @@ public struct FileDestination: Sendable {
     public var user: String
     /// The conversation token that uploads it, and the bytes that this token may upload in sum.
     public var token: (id: UInt64, limit: Int)?
+    /// A pack has its own limit, and expires as a large checkpoint does.
+    public var isPack = false
 
     public init(_ owner: FileOwner, tenant: String, user: String) {
         self.owner = owner
@@ -73,7 +75,7 @@ extension AttachmentStore {
         file.attachment = AttachmentFields(revision: destination.owner.revision, token: destination.token?.id ?? 0)
         var content = SealingStream()
         do {
-            file = try await files.write(file) {
+            file = try await files.write(file, lifetime: destination.isPack ? FileStore.checkpointLifetime : nil) {
                 while content.needsInput {
                     content.add(try await next())
                     try checkSize(content.size, destination)
@@ -117,7 +119,8 @@ extension AttachmentStore {
     }
 
     private func checkSize(_ bytes: Int, _ destination: FileDestination) throws(AttachmentError) {
-        guard bytes <= files.limits.attachmentBytes else { throw .tooLarge(limit: files.limits.attachmentBytes) }
+        let limit = destination.isPack ? files.limits.packBytes : files.limits.attachmentBytes
+        guard bytes <= limit else { throw .tooLarge(limit: limit, isPack: destination.isPack) }
         if let token = destination.token, bytes > token.limit { throw .overTokenLimit(bytes: token.limit) }
     }
 

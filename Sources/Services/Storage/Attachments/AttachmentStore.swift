@@ -6,7 +6,7 @@ import SwiftProtobuf
 public enum AttachmentError: Error, Sendable {
     case store(FileStoreError)
     case sealing(SecretError)
-    case tooLarge(limit: Int)
+    case tooLarge(limit: Int, isPack: Bool)
     /// The uploads of a conversation token would exceed its limit.
     case overTokenLimit(bytes: Int)
     /// The file's task or conversation was deleted while the file was written.

@@ -12,6 +12,8 @@ public enum FileOwner: Sendable, Equatable {
 
     public enum Status: Sendable {
         case present, absent, unknown
+        /// A pack that something needs for now.
+        case inUse
     }
 
     /// Is stored beside the file without encryption, so it has only the digest of a conversation's name.

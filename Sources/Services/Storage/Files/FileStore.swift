@@ -9,6 +9,8 @@ public struct FileLimits: Sendable, Equatable {
     public var uploadsPerUser: Int = 10_000
     /// For one file of a task or a conversation.
     public var attachmentBytes: Int = 100 << 20
+    /// For one pack of an agent's directory.
+    public var packBytes: Int = 4 << 30
     /// Counted from the last task that named the upload.
     public var uploadLifetime: Duration = .seconds(24 * 3_600)
     public var findingsLifetime: Duration = .seconds(30 * 86_400)
@@ -33,9 +35,11 @@ public struct FileStore: Sendable {
     /// An incomplete file is removed if it does not grow for this long.
     private static let stallTimeout = Duration.seconds(3_600)
     /// A checkpoint lasts longer while the state names it, and while its task can be resumed.
-    private static let checkpointLifetime = Duration.seconds(3_600)
+    static let checkpointLifetime = Duration.seconds(3_600)
     /// A result is deleted with its task.
     private static let resultLifetime = Duration.seconds(100 * 365 * 86_400)
+    /// A pack that is still needed is checked again after half of its age, within this range.
+    private static let packCheckDelays = checkpointLifetime...Duration.seconds(7 * 86_400)
     private static let removalBatch: Int = 500
 
     public let limits: FileLimits
@@ -121,6 +125,9 @@ public struct FileStore: Sendable {
         case .absent: return
         case .unknown: expiry = time(in: limits.uploadLifetime)
         case .present: expiry = time(in: Self.resultLifetime)
+        case .inUse:
+            let age = Duration.microseconds(time(in: .zero) - file.createdAt)
+            expiry = time(in: min(max(age / 2, Self.packCheckDelays.lowerBound), Self.packCheckDelays.upperBound))
         }
         _ = try await call { backend throws(StorageError) in try await backend.keep(id, until: expiry) }
     }
@@ -164,9 +171,10 @@ extension FileStore {
     }
 
     /// Checks the quota only for an upload.
+    /// - Parameter lifetime: replaces that of the file's kind.
     /// - Parameter finish: runs after the last chunk, and before the file is complete.
     func write(
-        _ newFile: StoredFile, next: () async throws -> [UInt8]?,
+        _ newFile: StoredFile, lifetime: Duration? = nil, next: () async throws -> [UInt8]?,
         finish: (inout StoredFile) async throws -> Void = { _ in }
     ) async throws -> StoredFile {
         var file = newFile
@@ -184,7 +192,7 @@ extension FileStore {
             }
             try await finish(&file)
             file.sha256 = digest.text
-            file.expiresAt = time(in: lifetime(of: file.kind))
+            file.expiresAt = time(in: lifetime ?? self.lifetime(of: file.kind))
             try await requireOpen(call { backend throws(StorageError) in try await backend.complete(file) })
             return file
         } catch {

@@ -14,6 +14,8 @@ struct JournalBatch: Sendable {
         var replacesValues: Bool
         /// Empty if the task can be neither resumed nor backtested.
         var parts: [SealedBytes] = []
+        /// The packs of its directory that the parts name.
+        var packs: Set<String> = []
         var resumableUntil: WallTime
         /// Nil if PostgreSQL's stream stays as it is.
         var stream: StoredStream?
@@ -38,6 +40,7 @@ struct JournalBatch: Sendable {
             stream = try StreamSQL.stream(of: task, in: state)
             guard hasParts, replacesValues else { return }
             parts = try state.resumeParts(of: task)?.map { SealedBytes(keyID: "", bytes: $0) } ?? []
+            if state.machineVersion >= ClusterState.directoriesSince { packs = state.packs(of: task) }
         }
 
         var bytes: Int {
@@ -90,7 +93,18 @@ struct JournalBatch: Sendable {
         let replaced = tasks.filter(\.replacesValues)
         let streams = tasks.compactMap { task in task.stream.map { (task: task.key, stream: $0) } }
         let shown = JournalSQL.writing(entries) + StreamSQL.replacing(streams)
-        return shown + (replaced.isEmpty ? [] : replacing(replaced) + storingParts(of: replaced))
+        return shown + (replaced.isEmpty ? [] : replacing(replaced) + storingParts(of: replaced)) + keepingPacks
+    }
+
+    /// Lets packs last a day longer than the parts that name them. Several turns can name one pack.
+    private var keepingPacks: [(statement: PostgresStatement, bytes: Int)] {
+        tasks.filter { !$0.packs.isEmpty }.map { task in
+            let later = WallTime(stored: UInt64(task.resumableUntil.microsecondsSince1970) + day)
+            let statement = PostgresStatement(
+                "UPDATE files SET expires_at = $2 WHERE reference_id = ANY ($1) AND expires_at < $2",
+                [.textArray(task.packs.sorted()), .timestamptz(later)])
+            return (statement, 0)
+        }
     }
 
     /// Deletes the parts of an earlier failure, and lets large checkpoints last a day longer than the new parts.

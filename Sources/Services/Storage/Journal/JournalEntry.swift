@@ -106,6 +106,13 @@ public struct JournalEntry: Sendable, Equatable {
         }
     }
 
+    /// Adds members to the content.
+    mutating func addContent(_ body: (inout JSONWriter) -> Void) {
+        let earlier = content?.dropFirst().dropLast() ?? []
+        setContent(body)
+        if !earlier.isEmpty { content?.insert(contentsOf: earlier + [UInt8(ascii: ",")], at: 1) }
+    }
+
     public mutating func setContent(_ body: (inout JSONWriter) -> Void) {
         content = JSONWriter.document(capacity: 128) { $0.object(body) }
     }

@@ -196,8 +196,17 @@ public struct StateJournal: Sendable {
     }
 
     private func checkpoint(_ row: Row, in state: ClusterState) throws(PayloadError) -> JournalEntry {
+        var entry = try outcome(ofCheckpoint: row, in: state)
+        if row.record.details.hasDirectory {
+            entry.addContent { $0.field("changed_files", strings: row.record.details.directory.changed.map(policy.redact)) }
+        }
+        return entry
+    }
+
+    private func outcome(ofCheckpoint row: Row, in state: ClusterState) throws(PayloadError) -> JournalEntry {
         let details = row.record.details
         var entry = entry(row, name: row.name) { json in
+            if details.hasDirectory { json.field("changed_file_count", details.directory.changedCount) }
             switch details.contentCode {
             case .value: json.field("value_bytes", max(row.record.value.length, details.file.length))
             case .error: json.field("replayed", !row.record.hasNote)

@@ -8,12 +8,14 @@ import { CodeBlock } from "../../../components/Values";
 import { dateTime, size } from "../../../format";
 import { exactText, revealed } from "../../../json";
 import { Link, taskPath } from "../../../router";
+import { ChangedFiles } from "./ChangedFiles";
 import { Conversation, MessageText } from "./Conversation";
 import { cutOffText } from "./describe";
 import { OfferedTools } from "./OfferedTools";
 import { ProviderAttempts } from "./ProviderAttempts";
 
 interface Props {
+  taskID: string;
   entry: Entry;
   journal: Journal;
   executions: Execution[];
@@ -53,13 +55,14 @@ function attemptFacts({ entry, journal, executions }: Props): Record<string, Rea
   };
 }
 
-function checkpointFacts({ entry, journal }: Props): Record<string, ReactNode> {
+function checkpointFacts({ taskID, entry, journal }: Props): Record<string, ReactNode> {
   const { value: stored, value_preview, value_bytes, replayed } = entry;
   const isHidden = journal.showsContent && entry.status === "completed" && stored === undefined && !value_preview;
   return {
     Value: isHidden ? "Not shown in the journal." : value("value", stored),
     Arguments: value("arguments", entry.arguments),
     "Start of the value": text("start of the value", value_preview),
+    "Changed files": entry.changed_file_count !== undefined && <ChangedFiles taskID={taskID} entry={entry} />,
     Size: value_bytes !== undefined && size(value_bytes),
     "Next attempt":
       replayed !== undefined && (replayed ? "Gets this error again without a call." : "Calls the function again."),

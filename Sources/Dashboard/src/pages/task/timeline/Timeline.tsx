@@ -70,7 +70,7 @@ function Entries({ task, progress, executions = [], journal }: Props & { journal
       startsOpen={task.status === "failed" && !!entry.traceback && !next.has(entry)}
       details={() => (
         <>
-          <EntryDetails entry={entry} journal={journal} executions={executions} />
+          <EntryDetails taskID={task.task_id} entry={entry} journal={journal} executions={executions} />
           {entry.kind === "message" && <DropMessageButton task={task} message={entry} />}
           {(entry.kind === "checkpoint" || entry.approval) && (
             <ResumeFromButton task={task} progress={progress} checkpoint={entry} />
