@@ -194,6 +194,22 @@ def test_a_model_outside_the_cluster_gets_the_bytes_from_the_worker(converse, ou
     check_files(outside.requests[-1])
 
 
+@pytest.mark.parametrize("is_outside", [False, True])
+def test_a_chat_completions_model_gets_the_files_of_parallel_tools(converse, model, outside, is_outside):
+    vendor = outside if is_outside else model
+    vendor.respond = lambda request: Turn("Seen.") if "call_" in request.text else Turn("", [("tool", {})] * 2)
+
+    async def agent(ctx):
+        client = openai.AsyncOpenAI(base_url=f"{outside.url}/v1" if is_outside else ctx.base_url, api_key=ctx.api_key)
+        support = OpenAI(create_photo).agent().clone(model=agents.OpenAIChatCompletionsModel("any", client))
+        return (await agents.Runner.run(support, "Fetch.")).final_output
+
+    assert converse(agent, interrupt=False).ask("") == "Seen."
+    messages = vendor.requests[-1].body["messages"]
+    assert [message["role"] for message in messages] == ["user", "assistant", "tool", "tool", "user"]
+    assert json.dumps(messages[-1]).count(encoded(PHOTO)) == 2
+
+
 @pytest.mark.parametrize("framework", FRAMEWORKS)
 def test_bytes_leave_the_memory_once_for_each_digest(converse, model, framework):
     async def fetch():

@@ -2,8 +2,11 @@
 
 # mypy: disable-error-code="import-not-found, misc, no-any-return"
 
+import itertools
 from collections.abc import Callable, Iterable
 from typing import Any
+
+from agents import OpenAIChatCompletionsModel
 
 from .._values.file_blocks import Json, placeholders_in
 from .._values.files import File
@@ -12,6 +15,7 @@ from ._run_notes import as_text
 
 # Among the arguments of `Model.get_response` and `Model.stream_response`.
 INPUT_POSITION: int = 1
+MOVED_NOTE: str = "(The file is in the next user message.)"
 
 
 def with_files(message: object, files: Iterable[File]) -> list[Any]:
@@ -50,16 +54,42 @@ def described_output(output: object) -> str:
 
 
 async def arguments_for_model(
-    url: object, args: tuple[object, ...], kwargs: dict[str, object]
+    model: object, url: object, args: tuple[object, ...], kwargs: dict[str, object]
 ) -> tuple[tuple[object, ...], dict[str, object]]:
     """The arguments of a model's turn. A model outside the cluster gets the bytes of the files in its input."""
     given = kwargs["input"] if "input" in kwargs else args[INPUT_POSITION]
-    if not (ids := placeholders_in(given)) or is_gateway(url):
+    if not (ids := placeholders_in(given)):
         return args, kwargs
-    resolved = with_contents(given, await read_files_async(ids))
+    if isinstance(model, OpenAIChatCompletionsModel):
+        given = _with_files_after_results(given)
+    if not is_gateway(url):
+        given = with_contents(given, await read_files_async(ids))
     if "input" in kwargs:
-        return args, {**kwargs, "input": resolved}
-    return (*args[:INPUT_POSITION], resolved, *args[INPUT_POSITION + 1 :]), kwargs
+        return args, {**kwargs, "input": given}
+    return (*args[:INPUT_POSITION], given, *args[INPUT_POSITION + 1 :]), kwargs
+
+
+def _with_files_after_results(items: Any) -> list[Any]:
+    """Chat Completions accept only text in a tool's result, and no message between the results of one turn."""
+    converted: list[Any] = []
+    for _, group in itertools.groupby(items, _is_result):
+        moved: list[Json] = []
+        for item in group:
+            if _is_result(item) and (files := [part for part in _parts(item) if placeholders_in(part)]):
+                moved += [_text(f"(The files of the tool call {item['call_id']}:)"), *files]
+                item = {**item, "output": [_text(MOVED_NOTE) if part in files else part for part in _parts(item)]}
+            converted.append(item)
+        if moved:
+            converted.append({"role": "user", "content": moved})
+    return converted
+
+
+def _is_result(item: object) -> bool:
+    return isinstance(item, dict) and item.get("type") == "function_call_output"
+
+
+def _parts(result: Json) -> list[Json]:
+    return result["output"] if isinstance(result["output"], list) else []
 
 
 def _text(text: str) -> Json:

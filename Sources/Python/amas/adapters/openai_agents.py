@@ -219,14 +219,14 @@ def _get_model(original: Original, *args: object) -> Any:
 
     async def get_response(*args: object, **kwargs: object) -> Any:
         async def request() -> object:
-            positional, keywords = await arguments_for_model(_url_of(model), args, kwargs)
+            positional, keywords = await arguments_for_model(model, _url_of(model), args, kwargs)
             return await model.get_response(*positional, **keywords)
 
         return await run.step(run.next_turn(), run.noting(_input_of(*args, **kwargs), request), recorded_as)
 
     def stream_response(*args: object, **kwargs: object) -> AsyncIterator[Any]:
         async def open_stream() -> AsyncIterator[Any]:
-            positional, keywords = await arguments_for_model(_url_of(model), args, kwargs)
+            positional, keywords = await arguments_for_model(model, _url_of(model), args, kwargs)
             return model.stream_response(*positional, **keywords)
 
         return _stream(run, _input_of(*args, **kwargs), open_stream, recorded_as)
