@@ -54,10 +54,6 @@ class MemoryFiles:
         # The files that an export names, by owner.
         self._exported: dict[str, list[File]] = {}
 
-    @property
-    def is_used(self) -> bool:
-        return bool(self._files or any(self._exported.values()))
-
     def create(self, owner: str, new: NewFile) -> Json:
         content = new.body.read_bytes() if isinstance(new.body, Path) else new.body
         if len(content) > FILE_BYTES:

@@ -66,8 +66,8 @@ class MemoryTransport(Transport):
 
     @property
     def needs_model_proxy(self) -> bool:
-        """The test's own server cannot replace placeholders."""
-        return super().needs_model_proxy or (self.cluster.files.is_used and self.url != NO_MODELS_URL)
+        """The test's own server cannot replace placeholders, and a file may be created after the model's client."""
+        return super().needs_model_proxy or self.url != NO_MODELS_URL
 
     def now(self) -> float:
         return self.cluster.now
