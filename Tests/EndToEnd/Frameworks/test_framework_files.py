@@ -195,6 +195,17 @@ def test_a_model_outside_the_cluster_gets_the_bytes_from_the_worker(converse, ou
 
 
 @pytest.mark.parametrize("is_outside", [False, True])
+@pytest.mark.parametrize("framework", FRAMEWORKS)
+def test_text_is_decoded_as_the_gateway_does(converse, model, outside, framework, is_outside):
+    chat = converse(framework(url=f"{outside.url}/v1" if is_outside else None).answer, interrupt=False)
+    refused = chat.send("Look.", files=[("windows.csv", "café".encode("cp1252"))], max_attempts=1)
+    assert "not text in UTF-8 or UTF-16" in refused.error
+    chat.ask("Look.", files=[("export.csv", "café".encode("utf-16")), ("invoice.xml", b"<total>7</total>")])
+    request = json.dumps((outside if is_outside else model).requests[-1].body, ensure_ascii=False)
+    assert "café" in request and "<total>7</total>" in request
+
+
+@pytest.mark.parametrize("is_outside", [False, True])
 def test_a_chat_completions_model_gets_the_files_of_parallel_tools(converse, model, outside, is_outside):
     vendor = outside if is_outside else model
     vendor.respond = lambda request: Turn("Seen.") if "call_" in request.text else Turn("", [("tool", {})] * 2)

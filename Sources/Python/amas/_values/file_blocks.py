@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from .file_names import text_of
 from .files import id_in_placeholder
 
 Json = dict[str, Any]
@@ -54,7 +55,7 @@ class FileBlock:
 
     def as_text(self, content: bytes) -> Json:
         kind = "input_text" if self.block["type"] in ("input_image", "input_file") else "text"
-        return {"type": kind, "text": content.decode(errors="replace")}
+        return {"type": kind, "text": text_of(content)}
 
 
 def map_blocks(value: Any, convert: Callable[[FileBlock], Json]) -> Any:

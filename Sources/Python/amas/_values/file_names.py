@@ -1,7 +1,11 @@
 """The cluster's rules for the name and the media type of a file. Both come from untrusted senders."""
 
+import codecs
+import contextlib
 import os
 import re
+
+from ..errors import NonRetryableError
 
 NAME_BYTES: int = 255
 # A longer suffix is not kept when a name is shortened.
@@ -17,6 +21,7 @@ SIGNATURES: dict[str, re.Pattern[bytes]] = {
     # Some generators write a byte order mark or white space first.
     PDF: re.compile(rb"[\xef\xbb\xbf \t\n\r]{0,59}%PDF-"),
 }
+_STRUCTURED_TEXT: re.Pattern[str] = re.compile(r"application/.*(json|xml|yaml)")
 # Control characters, bidirectional controls, and the surrogates of a name that is not UTF-8.
 _INVISIBLE: re.Pattern[str] = re.compile(
     "[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ud800-\udfff]"
@@ -47,4 +52,13 @@ def detected_type(content: bytes) -> str | None:
 
 def is_text(media_type: str) -> bool:
     """Whether the gateway gives a model such a file as text."""
-    return media_type.startswith("text/") or media_type == "application/json"
+    return media_type.startswith("text/") or _STRUCTURED_TEXT.fullmatch(media_type) is not None
+
+
+def text_of(content: bytes) -> str:
+    """Decodes a text file as the gateway does. Spreadsheets export UTF-8 or UTF-16 with a byte order mark."""
+    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    with contextlib.suppress(UnicodeDecodeError):
+        if "\0" not in (text := content.decode("utf-16" if is_utf16 else "utf-8-sig")):
+            return text
+    raise NonRetryableError("a file for the model is not text in UTF-8 or UTF-16; decode it in the agent")

@@ -11,7 +11,7 @@ from pydantic_ai.messages import BinaryContent, FileUrl, ModelMessagesTypeAdapte
 
 from .._conversations.large_items import CreateFile
 from .._values.file_blocks import PLACEHOLDER_CHARACTERS
-from .._values.file_names import PDF, detected_type, is_text
+from .._values.file_names import PDF, detected_type, is_text, text_of
 from .._values.files import File, id_in_placeholder, placeholder_of
 from ._files import message_items, parts_of, placeholder_for, read_files_async, result_items, text_of_message
 
@@ -59,7 +59,7 @@ async def messages_for_model(messages: list[Any], uses_gateway: Callable[[], Awa
         data = contents[file_id]
         is_disguised = content.media_type == PDF and detected_type(data) != PDF
         if is_disguised or is_text(content.media_type):
-            return _binary(data.decode(errors="replace").encode(), "text/plain", content)
+            return _binary(text_of(data).encode(), "text/plain", content)
         return _binary(data, content.media_type, content)
 
     return _map_messages(messages, convert)

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from .._values.encoding import encode
 from .._values.file_blocks import FileBlock, map_blocks, placeholders_in
 from .._values.file_names import SIGNATURES, is_text
-from ..errors import APIError
+from ..errors import APIError, NonRetryableError
 from ._files import StoredFile
 from ._task import Json
 
@@ -29,7 +29,10 @@ def _block_for(path: str, block: FileBlock, stored: StoredFile) -> Json:
     """The file's real type decides, not the block's."""
     file = stored.file
     if is_text(file.media_type):
-        return block.as_text(stored.content)
+        try:
+            return block.as_text(stored.content)
+        except NonRetryableError as error:
+            raise APIError(400, {"type": "bad_request", "detail": str(error)}) from None
     if block.block["type"] == "input_audio" and file.media_type.startswith("audio/"):
         return block.with_content(stored.content)
     if file.media_type not in SIGNATURES:

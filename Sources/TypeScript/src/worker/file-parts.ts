@@ -73,7 +73,7 @@ export function toModelOutput(call: Json): Json {
 }
 
 function isReadable({ media_type: type }: FileReference): boolean {
-  return isDetectable(type) || type.startsWith("text/") || type === "application/json";
+  return isDetectable(type) || type.startsWith("text/") || /^application\/.*(json|xml|yaml)$/.test(type);
 }
 
 /** The SDK's `openai.chat(model)` sends the parts of a tool's result as one JSON text. This makes them parts again. */

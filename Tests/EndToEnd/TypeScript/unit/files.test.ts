@@ -196,6 +196,13 @@ test("a model gets the files of a message and of a tool's result", async (t) => 
   assert.deepEqual(content.slice(1), [{ type: "image_url", image_url: { url: `data:image/png;base64,${data}` } }]);
 });
 
+test("a model gets XML and YAML files", () => {
+  const file = { type: "amas.file", id: `file_${"0".repeat(32)}`, name: "a", size: 1, sha256: "" } as const;
+  const types = ["application/xml", "application/yaml", "image/svg+xml"];
+  const parts = types.map((media_type) => userMessage("", [{ ...file, media_type }]).content[0]?.type);
+  assert.deepEqual(parts, ["file", "file", "text"]);
+});
+
 test("a broken download starts again", async (t) => {
   const file = await env.createFile(Buffer.from("abcdef"), { name: "a" });
   const responses = [
