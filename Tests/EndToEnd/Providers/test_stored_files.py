@@ -205,6 +205,16 @@ def test_a_long_history_keeps_its_newest_files(gateway, vendor, provider, step):
     assert "X-Amas-Dropped-Parameters" not in step.ask(as_input("chat", *files)).headers
 
 
+def test_an_earlier_file_that_no_provider_takes_any_more_becomes_a_note(gateway, vendor, provider, step):
+    gateway.configure(provider(images=True, pdfs=False))
+    photo, ticket = step.create(PHOTO, "bag.jpg"), step.create(PDF, "ticket.pdf")
+    history = [*as_input("chat", photo, ticket), {"role": "assistant", "content": "Seen."}]
+    reply = step.ask([*history, {"role": "user", "content": "And now?"}])
+    assert reply.headers["X-Amas-Dropped-Parameters"] == "content.older_files"
+    assert [encoded(data).encode() in vendor.calls[0].raw for data in (PHOTO, PDF)] == [True, False]
+    assert step.ask(history + as_input("chat", ticket)).status_code == 400
+
+
 def test_a_photo_costs_its_tokens_and_is_replayed_by_its_reference(gateway, vendor, provider):
     gateway.configure(provider(**prices(1, 1)))
     # As text, the photo's Base64 would be estimated at more than six times this budget.

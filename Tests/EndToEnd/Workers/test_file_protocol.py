@@ -124,6 +124,21 @@ def test_an_interrupted_or_oversized_upload_leaves_nothing(cluster, stored_rows)
     assert stored_rows() == rows
 
 
+def test_an_upload_into_a_conversation_that_is_deleted_meanwhile_gets_404(cluster, stored_rows, hold):
+    holder = hold()
+    holder.send("hello")
+    rows = stored_rows()
+    address = urlsplit(cluster.node_url(cluster.nodes[0]))
+    head = f"POST /api/v1{holder.path}/files?name=a HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {cluster.key}\r\n"
+    with socket.create_connection((address.hostname, address.port), timeout=60) as connection:
+        connection.sendall(f"{head}Content-Length: {3 * CHUNK}\r\n\r\n".encode() + bytes(2 * CHUNK))
+        eventually(lambda: stored_rows() == rows + 1, "the start of the upload")
+        cluster.api("DELETE", holder.path)
+        eventually(lambda: stored_rows() == rows, "the erasure")
+        connection.sendall(bytes(CHUNK))
+        assert b" 404 " in connection.makefile("rb").readline()
+
+
 def test_a_damaged_file_is_not_returned(cluster):
     file = upload(cluster, os.urandom(100), "a.bin").json
     row = f"(SELECT file_id FROM files WHERE reference_id = '{file['id']}')"

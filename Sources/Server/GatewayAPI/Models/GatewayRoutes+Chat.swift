@@ -18,12 +18,8 @@ extension GatewayRoutes {
     private func complete<Format: ClientFormat>(_ call: Call, as type: Format.Type, _ replayable: ReplayableCall?)
         async throws(Problem) -> Answer
     {
-        var withFiles = call
-        let files = try await files(in: call, dialect: Format.dialect)
-        if let files { withFiles.body = files.body }
-        let memory = files?.memory
-        defer { withExtendedLifetime(memory) {} }
-        let (format, request) = try await read(withFiles, as: type, files: files)
+        var files = try await files(in: call, dialect: Format.dialect)
+        var (format, request) = try await read(call, as: type, files: files)
         let settings = router.settings
         let choice = try ModelChoice(request.model, among: router.providers, aliases: settings.aliases) {
             $0.chatModels
@@ -31,8 +27,18 @@ extension GatewayRoutes {
         var options = try RoutingOptions(call, choice, limits, timeout: settings.timeout, account: account(of: call))
         options.affinity = request.affinity
         if choice.providers == nil { router.chooseAllowedModels(&options) }
+        // After a change of the model or the policy, an earlier file would otherwise fail every later turn.
+        if let unreadable = files.map({ router.unreadableTypes(among: $0.types, beside: $0.newTypes, options) }),
+            !unreadable.isEmpty
+        {
+            files?.memory = nil
+            files = try await self.files(in: call, dialect: Format.dialect, omitting: unreadable)
+            (format, request) = try await read(call, as: type, files: files)
+        }
+        let memory = files?.memory
+        defer { withExtendedLifetime(memory) {} }
         try requireEssentialParameters(of: request, options)
-        let meter = try await Problem.reporting {
+        let meter = try await Problem.reporting { [request] in
             try await TaskMeter(
                 call.caller, on: cluster, journal: journal, prompt: ModelPrompt(request.chat), replayable: replayable,
                 &options, costs: { router.estimatedCosts(of: request.chat, $0) })
@@ -41,13 +47,13 @@ extension GatewayRoutes {
         var completion: RoutedAnswer<ChatCompletion>
         do throws(RoutingError) {
             if request.isStream {
-                let opened = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
+                let opened = try await meter.whileLeased { [router, options, request] () async throws(RoutingError) in
                     try await router.stream(request.chat, options)
                 }
                 let meter = redacting(meter, request, opened.provider, opened.changes)
                 return stream(opened, format, identity, meter, holding: memory)
             }
-            completion = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
+            completion = try await meter.whileLeased { [router, options, request] () async throws(RoutingError) in
                 try await router.complete(request.chat, options)
             }
         } catch {
@@ -77,8 +83,10 @@ extension GatewayRoutes {
     private func read<Format: ClientFormat>(_ call: Call, as type: Format.Type, files: RequestFiles? = nil)
         async throws(Problem) -> (format: Format, request: ModelRequest)
     {
+        var call = call
+        if let files { call.body = files.body }
         guard call.body.count > Self.inlineBodyBytes else { return try parse(call, files) }
-        return try await Problem.offLoop { try parse(call, files) }
+        return try await Problem.offLoop { [call] in try parse(call, files) }
     }
 
     private func parse<Format: ClientFormat>(_ call: Call, _ files: RequestFiles?) throws(Problem) -> (

@@ -14,6 +14,8 @@ import Workers
 struct RequestFiles: Sendable {
     var body: [UInt8] = []
     var types: Set<String> = []
+    /// The types of the files that follow the model's last message.
+    var newTypes: Set<String> = []
     var omitsOlderFiles = false
     var referencesByBase64: [String: JSONValue] = [:]
     var memory: PromptMemory?
@@ -33,30 +35,59 @@ extension GatewayRoutes {
     /// the files that the model has seen before, a long conversation would fail every turn.
     private static let historyBytes = 30_000_000
     private static let historyFiles = 20
+    private static let storePoll = Duration.seconds(1)
 
-    /// Nil if the request names no stored file.
-    func files(in call: Call, dialect: Dialect) async throws(Problem) -> RequestFiles? {
-        guard call.body.contains(ascii: FileBlock.encodedScheme) else { return nil }
-        return try await Problem.offLoop { try await insertFiles(in: call, dialect: dialect) }
+    private struct Use {
+        let id: String
+        /// Whether it follows the model's last message.
+        let isNew: Bool
     }
 
-    private func insertFiles(in call: Call, dialect: Dialect) async throws -> RequestFiles? {
+    /// Nil if the request names no stored file. While the file store is down, it waits as long as for a provider,
+    /// because a model's client gives up after a few errors.
+    /// - Parameter omittedTypes: older files of these types become notes.
+    func files(in call: Call, dialect: Dialect, omitting omittedTypes: Set<String> = []) async throws(Problem)
+        -> RequestFiles?
+    {
+        guard call.body.contains(ascii: FileBlock.encodedScheme) else { return nil }
+        let deadline = ContinuousClock.now + router.settings.timeout
+        while true {
+            do throws(Problem) {
+                return try await Problem.offLoop {
+                    try await insertFiles(in: call, dialect: dialect, omitting: omittedTypes)
+                }
+            } catch {
+                guard error.code == .storeUnavailable, .now < deadline, !Task.isCancelled else { throw error }
+                try? await Task.sleep(for: Self.storePoll)
+            }
+        }
+    }
+
+    private func insertFiles(in call: Call, dialect: Dialect, omitting omittedTypes: Set<String>) async throws
+        -> RequestFiles?
+    {
         var body = JSONNode(value: .object(try promptBody(call)), range: call.body.indices)
         let field = dialect == .openAIResponses ? "input" : "messages"
         var messages = body[field]?.arrayElements ?? []
         let lastOutput = messages.lastIndex(where: Self.isModelOutput) ?? -1
-        var uses: [(id: String, isNew: Bool)] = []
+        var uses: [Use] = []
         for place in messages.indices {
-            FileBlock.edit(in: &messages[place]) { id, _ in uses.append((id, place > lastOutput)) }
+            FileBlock.edit(in: &messages[place]) { id, _ in uses.append(Use(id: id, isNew: place > lastOutput)) }
         }
         guard !uses.isEmpty else { return nil }
 
-        let selection = try await select(from: uses, call, dialect: dialect)
+        let selection = try await select(from: uses, call, dialect: dialect, omitting: omittedTypes)
         var result = RequestFiles(memory: try PromptMemory(selection.bytes, for: call, in: context))
-        result.omitsOlderFiles = selection.files.count < uses.count
-        let note = FileBlock.text("[An earlier file was omitted here, to limit the request's size.]", in: dialect)
-        var blocks = [JSONValue](repeating: note, count: uses.count - selection.files.count)[...]
-        for file in selection.files { blocks.append(try await block(of: file, in: dialect, &result)) }
+        var blocks: ArraySlice<JSONValue> = []
+        for (use, file) in zip(uses, selection.files) {
+            guard let file else {
+                result.omitsOlderFiles = true
+                blocks.append(FileBlock.text("[An earlier file was omitted here.]", in: dialect))
+                continue
+            }
+            if use.isNew, !file.reference.isText { result.newTypes.insert(file.reference.mediaType) }
+            blocks.append(try await block(of: file, in: dialect, &result))
+        }
         for place in messages.indices {
             FileBlock.edit(in: &messages[place]) { _, block in FileBlock.replace(&block, with: blocks.removeFirst()) }
         }
@@ -70,22 +101,26 @@ extension GatewayRoutes {
         item["role"]?.stringValue == "assistant" || item.blockType.hasSuffix("_call")
     }
 
-    /// The newest of the files that fit, in the request's order, and the bytes that they add.
-    private func select(from uses: [(id: String, isNew: Bool)], _ call: Call, dialect: Dialect) async throws
-        -> (files: [Attachment], bytes: Int)
+    /// Selects the newest files that fit.
+    /// - Returns: the file of each use, or nil if it is omitted, and the bytes that they add.
+    private func select(from uses: [Use], _ call: Call, dialect: Dialect, omitting omittedTypes: Set<String>)
+        async throws -> (files: [Attachment?], bytes: Int)
     {
         guard case .lease = call.caller.credential,
             let key = LeaseToken(authorization: call.modelCredential)?.readableJob(in: cluster.state)?.task.key
         else { throw Problem(.badRequest, "a file's url works only in the model calls of a worker's task") }
         let owner = try await fileAccess.owner(of: key)
-        var files: [Attachment] = []
+        var files = [Attachment?](repeating: nil, count: uses.count)
+        var count = 0
         var total = call.body.count
-        for (id, isNew) in uses.reversed() {
-            guard isNew || files.count < Self.historyFiles else { break }
+        for (place, use) in uses.enumerated().reversed() {
+            let (id, isNew) = (use.id, use.isNew)
+            guard isNew || count < Self.historyFiles else { break }
             guard let file = try await fileAccess.file(id, of: owner, tenant: key.tenant) else {
                 throw Problem(.badRequest, FileAccess.missing(id))
             }
             let reference = file.reference
+            guard isNew || !omittedTypes.contains(reference.mediaType) else { continue }
             guard reference.isText || reference.isMedia(in: dialect) else {
                 throw Problem(.badRequest, "no provider accepts files of type \(reference.mediaType), such as \(id)")
             }
@@ -98,9 +133,10 @@ extension GatewayRoutes {
                         + "or raise http.model_body_megabytes")
             }
             total += bytes
-            files.append(file)
+            count += 1
+            files[place] = file
         }
-        return (files.reversed(), total - call.body.count)
+        return (files, total - call.body.count)
     }
 
     private func block(of file: Attachment, in dialect: Dialect, _ result: inout RequestFiles) async throws -> JSONValue

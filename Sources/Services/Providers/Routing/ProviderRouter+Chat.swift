@@ -153,6 +153,21 @@ extension ProviderRouter {
         return call
     }
 
+    /// The types of files that no permitted provider reads together with the required ones.
+    public func unreadableTypes(among types: Set<String>, beside required: Set<String>, _ options: RoutingOptions)
+        -> Set<String>
+    {
+        var able = permittedProviders(options).filter { provider in
+            hooks.acceptsOpaqueContent(provider.id) && required.allSatisfy { provider.reads($0) != false }
+        }
+        var unreadable: Set<String> = []
+        for type in types.subtracting(required).sorted() {
+            let readers = able.filter { $0.reads(type) != false }
+            if readers.isEmpty { unreadable.insert(type) } else { able = readers }
+        }
+        return unreadable
+    }
+
     /// A provider that declares nothing is tried only if none declares support.
     private func restrict(_ call: inout RoutedCall, to providers: [ProviderConfiguration], reading types: [String])
         throws(RoutingError)

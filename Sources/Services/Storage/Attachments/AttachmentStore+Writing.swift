@@ -94,6 +94,9 @@ extension AttachmentStore {
         } catch let duplicate as Duplicate {
             try await keep(duplicate.existing)
             return try await open(duplicate.existing)
+        } catch is FileStoreError where state().hasDeletedOwner(of: file) {
+            // The erasure has discarded the incomplete file.
+            throw AttachmentError.ownerDeleted
         }
         try await confirm(file, destination)
         return try await open(file)

@@ -16,6 +16,7 @@ extension FileReference {
     private static let typesByExtension = [
         "csv": "text/csv", "htm": "text/html", "html": "text/html", "json": "application/json", "log": "text/plain",
         "md": "text/markdown", "txt": "text/plain", "xml": "application/xml", "svg": "image/svg+xml",
+        "tsv": "text/tab-separated-values", "yaml": "application/yaml", "yml": "application/yaml",
         "heic": "image/heic", "heif": "image/heif", "mp3": "audio/mpeg", "wav": "audio/wav", "mp4": "video/mp4",
         "zip": "application/zip", "docx": "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
         "xlsx": "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
