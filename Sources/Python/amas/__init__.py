@@ -1,5 +1,6 @@
 """Client and worker for AMAS. The manual is docs/workers.md in the repository."""
 
+from ._checkpoints.directory.options import Directory
 from ._conversations.history import History
 from ._conversations.turn import UnfinishedTurn
 from ._operations import Selected
@@ -37,6 +38,7 @@ __all__ = [
     "Client",
     "Context",
     "Conversation",
+    "Directory",
     "Error",
     "File",
     "History",

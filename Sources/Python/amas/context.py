@@ -18,6 +18,9 @@ from typing import Any, ParamSpec, TypeVar, cast
 
 from ._backtests.backtest import Backtest
 from ._checkpoints.attempt import POLL_SECONDS, Attempt, attempt_of
+from ._checkpoints.directory.calls import DirectoryCalls
+from ._checkpoints.directory.durable import DurableDirectory
+from ._checkpoints.directory.options import Directory
 from ._checkpoints.patches import Patches
 from ._checkpoints.scopes import Scope
 from ._checkpoints.steps import Steps
@@ -153,6 +156,16 @@ class Context(Opaque):
         turn = self._require_turn()
         check_writable(self._attempt, "what a conversation remembers")
         turn.withholds_message = True
+
+    @property
+    def directory(self) -> Path:
+        """A real directory whose changes commit with the checkpoint that makes them. Use it only inside checkpoints.
+
+        It has the same path on every worker. In a conversation it passes from turn to turn, like `state`.
+        """
+        if not self._attempt.directory:
+            raise NonRetryableError(f"the agent {self.agent} has no directory; register it with directory=True")
+        return self._attempt.directory.path
 
     @property
     def base_url(self) -> str:
@@ -503,6 +516,21 @@ class Context(Opaque):
     def _new_race(self, name: str | Checkpoint, contestants: Mapping[str, Callable[[], object]]) -> Race:
         options = name if isinstance(name, Checkpoint) else Checkpoint(name)
         return Race(self._attempt, self._operations.waits, options, contestants, Approval | Selected)
+
+    def _open_directory(self, options: Directory) -> None:
+        attempt = self._attempt
+        if attempt.directory:
+            return
+        if not self._lease.supports_directories:
+            raise NonRetryableError(
+                "ctx.directory needs a cluster with the feature 'directories'; upgrade all nodes, and resume the task"
+            )
+        stored = (self._turn and self._turn.directory) or {"key": f"{self.task_id}-{self.step_id}", "packs": []}
+        attempt.directory = DurableDirectory(attempt, options, stored["key"], tuple(stored["packs"]))
+        self._steps.directory = DirectoryCalls(
+            attempt, attempt.directory, self._steps.in_thread, self._steps.store.prepare
+        )
+        attempt.directory.open()
 
     def _require_turn(self) -> Turn:
         if not self._turn:

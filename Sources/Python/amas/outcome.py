@@ -54,6 +54,9 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
     """
     with contextlib.suppress(Interrupted):
         attempt.guard.hold(attempt.guard.decide_deferred())
+    if attempt.directory and attempt.suspension is None and error is None:
+        with contextlib.suppress(Interrupted):
+            attempt.directory.check()
     if attempt.suspension is None:
         _check_end(attempt, error)
     if error is not None:
@@ -168,7 +171,10 @@ def _succeed(attempt: Attempt, value: object, **fields: object) -> None:
         fields |= {name: field for name, field in given.items() if field is not None}
         value = value.data
     if isinstance(attempt.context, Context) and attempt.context._turn:
-        fields["conversation"] = attempt.context._turn.change()
+        change = attempt.context._turn.change()
+        if attempt.directory and not attempt.lease.is_dry:
+            change |= attempt.directory.change_of_turn()
+        fields["conversation"] = change
     _complete(attempt, fields, "the result", ("result", _encode_result(value)))
 
 

@@ -15,6 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal, TypeVar, overload
 
 from ._backtests.backtest import stop_if_overdue
+from ._checkpoints.directory.options import Directory
 from ._checkpoints.slots import MOST_LEASES, Slots
 from ._digests.program import program_digest
 from ._replay.current import Inside
@@ -120,6 +121,7 @@ class Worker:
         /,
         *,
         conversation: bool = ...,
+        directory: bool | Directory = ...,
         public_tools: Sequence[str] = ...,
         public_approvals: Sequence[str] = ...,
         replay_model_calls: bool = ...,
@@ -144,6 +146,8 @@ class Worker:
         With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
         The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
         and decides the approvals of those in `public_approvals`.
+
+        With `directory=True` or an `amas.Directory`, it has `ctx.directory`.
 
         A framework's tools in `once_tools` never run twice; see `Checkpoint`.
 
@@ -312,6 +316,8 @@ class Worker:
             self._release(self._runner.replace_blocked_loop(ABANDON_SECONDS))
             for attempt in self._runner.attempts():
                 stop_if_overdue(attempt)
+                if attempt.directory and attempt.lease.ended.is_set():
+                    attempt.directory.stop()
                 if attempt.lease.ended.is_set() and time.monotonic() > attempt.lease.ended_at + ABANDON_SECONDS:
                     self._abandon(attempt.lease)
 

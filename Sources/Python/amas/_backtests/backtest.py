@@ -296,6 +296,8 @@ class Backtest(Steps):
             with self._attempt.lease.lock:
                 self._attempt.running.discard(call)
                 call.level = None
+            if self._attempt.directory:
+                self._attempt.directory.release(call)
 
     def _compare_value(self, call: Call, recorded: RecordedCall | None, value: object) -> object:
         """Returns the value for the agent."""

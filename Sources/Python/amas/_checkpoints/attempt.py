@@ -21,6 +21,7 @@ from .._replay.tree import Branch, Call, Level, handled_error
 from .._transport.lease import Lease
 from ..errors import Interrupted
 from .activity import Activity
+from .directory.durable import DurableDirectory
 from .divergence import Diverged, Guard
 from .dry_replay import DryReplay
 from .failures import SpreadingFailures
@@ -78,6 +79,7 @@ class Attempt:
         self.before_completion: Callable[[], object] | None = None
         # Encloses each call of a checkpoint's function. A turn checks its state with it.
         self.around_function: Callable[[Call], contextlib.AbstractContextManager[object]] = _unwatched
+        self.directory: DurableDirectory | None = None
         self.is_reported: bool = False
         self.is_closed: bool = False
         self.settle_seconds: float = settle_seconds

@@ -24,6 +24,7 @@ from ..errors import Cancelled, Error, Interrupted, NonRetryableError
 from . import once
 from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
 from .background import BackgroundWrite, result_of
+from .directory.calls import DirectoryCalls
 from .holding import Delays
 from .match_checks import check_match
 from .store import Store
@@ -32,6 +33,7 @@ from .turns import pass_turn, wait_for_turn, wait_for_turn_async
 
 Value = TypeVar("Value")
 Outcome = tuple[object, BaseException | None]
+_NO_DIRECTORY: contextlib.nullcontext[None] = contextlib.nullcontext()
 # How long a call waits for other branches to show whether a stored checkpoint is theirs.
 MATCH_SECONDS: float = 2
 # The same, for a name whose earlier call has waited in vain.
@@ -49,6 +51,14 @@ class Steps:
         self._match_seconds: dict[str, float] = {}
         # Gets the inside of a checkpoint whose function has made calls and has returned.
         self.before_storing: Callable[[Level], Writing[None]] | None = None
+        self.directory: DirectoryCalls | None = None
+
+    def around(self, call: Call) -> contextlib.AbstractContextManager[None]:
+        """Encloses a checkpoint or a wait that has its name."""
+        return self.directory.around(call) if self.directory else _NO_DIRECTORY
+
+    def around_async(self, call: Call) -> contextlib.AbstractAsyncContextManager[None]:
+        return self.directory.around_async(call) if self.directory else _NO_DIRECTORY
 
     def begin(self, call: Call) -> None:
         if not call.options.name:
@@ -93,32 +103,34 @@ class Steps:
         for delay in self.match(call, may_block):
             time.sleep(delay)
         entry = finished_entry(call)
-        try:
-            if entry:
-                self._attempt.check()
-                outcome = _outcome_of(self.store.replay, call, entry)
-            else:
-                self._attempt.guard.hold(self.clearance(call, may_block))
-                outcome = self._execute(call, function)
-            if may_block:
-                wait_for_turn(call, is_replay=bool(entry))
-        finally:
-            pass_turn(call)
+        with self.around(call):
+            try:
+                if entry:
+                    self._attempt.check()
+                    outcome = _outcome_of(self.store.replay, call, entry)
+                else:
+                    self._attempt.guard.hold(self.clearance(call, may_block))
+                    outcome = self._execute(call, function)
+                if may_block:
+                    wait_for_turn(call, is_replay=bool(entry))
+            finally:
+                pass_turn(call)
         self._transcribe(self._attempt.stream.transcripts.note_return, call)
         return unwrap(outcome)
 
     async def run_async(self, call: Call, function: Callable[[], object]) -> object:
         for delay in self.match(call, may_wait=True):
             await asyncio.sleep(delay)
-        try:
-            if entry := finished_entry(call):
-                outcome = await self.replay_async(call, entry)
-            else:
-                await self._attempt.guard.hold_async(self.clearance(call, may_wait=True))
-                outcome = await self._supervise(call, function)
-            await wait_for_turn_async(call)
-        finally:
-            pass_turn(call)
+        async with self.around_async(call):
+            try:
+                if entry := finished_entry(call):
+                    outcome = await self.replay_async(call, entry)
+                else:
+                    await self._attempt.guard.hold_async(self.clearance(call, may_wait=True))
+                    outcome = await self._supervise(call, function)
+                await wait_for_turn_async(call)
+            finally:
+                pass_turn(call)
         if isinstance(outcome[1], Interrupted):
             await self._attempt.settle_async()
         self._attempt.failures.note(outcome[1])
@@ -184,6 +196,8 @@ class Steps:
     def _execute(self, call: Call, function: Callable[[], object]) -> Outcome:
         self._admit(call, function)
         try:
+            if self.directory:
+                self.directory.start(call)
             self.store.prepare(call)
             if self._attempt.guard.is_strict and call.branch.fork and not is_on_event_loop():
                 # Other branches may store what depends on this function, and a replay must know that it had begun.
@@ -194,8 +208,11 @@ class Steps:
             with checkpoint_span(self._attempt.lease, call.name):
                 value = self._try_repeatedly(call, function)
         except BaseException as error:
+            if self.directory:
+                error = self.directory.end(call, error) or error
             return run_blocking(self._finishing(call, None, error))
-        return run_blocking(self._finishing(call, value, None))
+        failure = self.directory.end(call, None) if self.directory else None
+        return run_blocking(self._finishing(call, value, failure))
 
     def _starts_once(self, call: Call) -> bool:
         """Whether a function that must not run twice needs its reservation now."""
@@ -228,6 +245,8 @@ class Steps:
                 return value
             for pause in self._back_off(call, delay):
                 time.sleep(pause)
+            if self.directory:
+                self.directory.start(call)
 
     async def replay_async(self, call: Call, entry: Entry) -> Outcome:
         self._attempt.check()
@@ -269,6 +288,8 @@ class Steps:
     async def _execute_async(self, call: Call, function: Callable[[], object]) -> Outcome:
         value, failure = None, None
         try:
+            if self.directory:
+                await self.directory.start_async(call)
             if call.options.once or not self.store.is_prepared(call):
                 call.reservation = BackgroundWrite(self._preparing(call), call.branch, self._executor).start()
                 await result_of(call.reservation)
@@ -280,6 +301,8 @@ class Steps:
         except BaseException as error:
             failure = error
         call.cancel = None
+        if self.directory:
+            failure = await self.directory.end_async(call, failure)
         finishing = BackgroundWrite(self._finishing(call, value, failure), call.branch, self._executor)
         return await result_of(finishing.start())
 
@@ -296,6 +319,8 @@ class Steps:
                     raise
             for pause in self._back_off(call, delay):
                 await asyncio.sleep(pause)
+            if self.directory:
+                await self.directory.start_async(call)
 
     def _preparing(self, call: Call) -> Writing[None]:
         """A sync function reserves its name when it reads its key. In an async one, that would block the loop."""
@@ -337,6 +362,8 @@ class Steps:
         """Yields delays until the next try, which also waits for the checkpoints that the last one has left running."""
         attempt = self._attempt
         earliest = time.monotonic() + seconds
+        if attempt.directory:
+            attempt.directory.release(call)
         while True:
             if attempt.suspension is not None or attempt.lease.should_release or attempt.lease.ended.is_set():
                 call.is_spoiled = True
@@ -376,9 +403,13 @@ class Steps:
             self._transcribe(self._attempt.stream.transcripts.note_function_end, call)
             self._attempt.observer.note_function_end(call, value)
             if error is None:
+                fields: dict[str, object] = {}
+                if self._attempt.directory and self._attempt.directory.writes(call):
+                    yield None
+                    fields = self._attempt.directory.fields_for_value(call)
                 self.take_ticket(call)
                 try:
-                    return (yield from self.store.saving_value(call, value)), None
+                    return (yield from self.store.saving_value(call, value, fields)), None
                 except (NonRetryableError, Cancelled) as rejection:
                     error = rejection
             yield None
@@ -391,6 +422,8 @@ class Steps:
                 self._attempt.running.discard(call)
                 call.level = None
                 self.store.discard_deferred(call)
+            if self._attempt.directory:
+                self._attempt.directory.release(call)
 
     def _save_error(self, call: Call, error: BaseException) -> None:
         is_abandoned = isinstance(error, asyncio.CancelledError) and call.is_cancelled
@@ -402,7 +435,10 @@ class Steps:
             # The suspension may have caused the error, for example by closing a client.
             for outer in call.branch.enclosing_calls():
                 outer.is_spoiled = True
-        elif is_abandoned:
+            return
+        if self._attempt.directory and (is_abandoned or isinstance(error, Cancelled | Exception)):
+            self._attempt.directory.roll_back(call)
+        if is_abandoned:
             self.store.save_abandonment(call)
         elif isinstance(error, Cancelled):
             self.take_ticket(call)

@@ -87,8 +87,8 @@ class Store:
         """Does not block."""
         self._take_deferred(outer)
 
-    def saving_value(self, call: Call, value: object) -> Writing[object]:
-        """Returns the value as a replay will return it."""
+    def saving_value(self, call: Call, value: object, fields: dict[str, object] | None = None) -> Writing[object]:
+        """Returns the value as a replay will return it. `fields` are further members of the request."""
         if isinstance(value, NewChild):
             subject = f"the child of type {value.task['task_type']!r}"
             content: dict[str, object] = {"task": value.task, "detached": value.is_detached}
@@ -103,7 +103,7 @@ class Store:
             # Its conversion must not block the event loop that all async agents share.
             yield None
         encoded, restored = self.encode(call, value)
-        yield from self._writing(call, {}, encoded)
+        yield from self._writing(call, fields or {}, encoded)
         return restored
 
     def save_error(self, call: Call, error: BaseException) -> None:
@@ -317,6 +317,8 @@ class Store:
             if value:
                 self._attempt.caught.note_value(call)
             call.is_stored |= "pending" not in content
+            if self._attempt.directory and "pending" not in content:
+                self._attempt.directory.note_stored(call, has_value=bool(value))
             is_late = "pending" in content and call.name in self._attempt.history.checkpoints.entries
             if call.name.startswith(ATTACHMENT_PREFIX):
                 self._attempt.history.attachments[call.name] = Entry(call.name, None, 0, content)

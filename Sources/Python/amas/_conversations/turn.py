@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from .._checkpoints.attempt import Attempt
-from .._replay.history import ATTACHMENT_PREFIX
+from .._replay.history import ATTACHMENT_PREFIX, DIRECTORY_PREFIX
 from .._transport.endpoints import log
 from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.encoding import encode
@@ -58,6 +58,8 @@ class Turn:
         self.sender: str = start["sender"]
         self.message: Any = restore_files(start["message"])
         self.files: list[File] = _files_of(start)
+        # The `key` and the `packs` of the conversation's directory. An older cluster has none.
+        self.directory: dict[str, Any] | None = start.get("directory")
         self.unfinished: list[UnfinishedTurn] = [_unfinished(turn) for turn in start["unfinished_turns"]]
         self.history: History = History(attempt, executor, start["history_length"], opening.get("history_tail", []))
         # They commit with this turn even if it starts no run.
@@ -92,13 +94,17 @@ class Turn:
 
 
 def _unfinished(turn: dict[str, Any]) -> UnfinishedTurn:
-    entries = (entry for entry in turn["checkpoints"] if not entry["name"].startswith(ATTACHMENT_PREFIX))
+    entries = (entry for entry in turn["checkpoints"] if not _is_internal(entry["name"]))
     checkpoints = {entry["name"]: restore_files(entry["value"]) for entry in entries}
     message = restore_files(turn["message"])
     omitted = turn["omitted_checkpoints"]
     return UnfinishedTurn(
         turn["task_id"], turn["status"], turn["sender"], message, checkpoints, omitted, _files_of(turn)
     )
+
+
+def _is_internal(name: str) -> bool:
+    return name.startswith(ATTACHMENT_PREFIX) or f"/{DIRECTORY_PREFIX}" in name
 
 
 def _files_of(turn: dict[str, Any]) -> list[File]:

@@ -8,6 +8,7 @@ import contextlib
 import functools
 import hashlib
 import sys
+import pathlib
 import types
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
@@ -37,6 +38,8 @@ class Inputs:
         self.arguments: Variables = dict(enumerate(args))
         self.arguments.update(sorted(kwargs.items()))
         self._volatile: Collection[str] = volatile
+        # These also occur as a part of a longer path or a command.
+        self._directories: list[str] = [text for text in list(volatile) if text.startswith("/")]
         self._passed: list[str] = [f"{name} {self._read(value)}" for name, value in self.arguments.items()]
         self._captured: list[str] = self._read_captured()
 
@@ -60,6 +63,9 @@ class Inputs:
             return "unreadable"
 
     def _token(self, value: Any, seen: dict[int, tuple[object, str]]) -> str:
+        if type(value) is str or isinstance(value, pathlib.PurePath):
+            for directory in self._directories:
+                value = type(value)(str(value).replace(directory, "ctx.directory"))
         if (text := scalar(value)) is not None:
             return "volatile" if type(value) is str and value in self._volatile else text
         if id(value) not in seen:

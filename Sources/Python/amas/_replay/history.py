@@ -18,6 +18,8 @@ ATTACHMENT_PREFIX: str = "(attachment) "
 APPROVAL_PREFIX: str = "(approval) "
 # Starts the name of a decision of `ctx.patched`, and is the whole of its `call`.
 PATCH_PREFIX: str = "(patch) "
+# The same for a snapshot that `ctx.directory` stores inside a checkpoint. The name starts with that checkpoint's.
+DIRECTORY_PREFIX: str = "(directory) "
 # Starts each `call` of the TypeScript package, whose names and values this one would misread.
 TYPESCRIPT_PREFIX: str = "typescript "
 
@@ -80,6 +82,7 @@ class History:
         # Only a dry replay runs while a request is undecided.
         self.open_requests: dict[str, dict[str, Any]] = {}
         self.patches: dict[str, int] = {}
+        self.directory: list[Entry] = []
         self.last_sequence: int = 0
 
     def load(self, lease: Lease, add_part: Callable[[str, str], None]) -> None:
@@ -122,6 +125,9 @@ class History:
         if call == PATCH_PREFIX:
             if "value" in stored:
                 self.patches[name] = stored["value"]
+            return
+        if call == DIRECTORY_PREFIX:
+            self.directory.append(Entry(name, None, sequence, stored))
             return
         if name.startswith(ATTACHMENT_PREFIX):
             if not stored.get("pending"):

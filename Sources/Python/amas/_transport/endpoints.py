@@ -206,6 +206,8 @@ class Transport:
 
     # True for `amas.testing`, where a dry replay serves to debug.
     logs_dry_replays: bool = False
+    # True for `amas.testing`, which fails an agent that changes its directory where a replay would not.
+    checks_directories: bool = False
 
     def __init__(self, url: str | Sequence[str] | None, token: str | None, tls: ssl.SSLContext | None) -> None:
         url = url or os.environ.get("AMAS_URL", "")

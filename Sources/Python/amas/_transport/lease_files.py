@@ -34,8 +34,11 @@ class LeaseFiles:
     def read(self, file_id: str) -> bytes:
         """For a placeholder, which has only the ID."""
         content = io.BytesIO()
-        self._download_file(file_id, file_id, content, None)
+        self.download_by_id(file_id, content)
         return content.getvalue()
+
+    def download_by_id(self, file_id: str, target: BinaryIO) -> None:
+        self._download_file(file_id, file_id, target, None)
 
     def download_upload(self, upload: str, target: BinaryIO) -> None:
         fields: dict[str, object] = {"upload_id": upload.removeprefix("upload:")}

@@ -64,6 +64,10 @@ class Waits:
         """The wait keeps its place before later ones until `operation` ends, so that a join can read its results."""
         for delay in self._steps.match(call, may_wait=True):
             time.sleep(delay)
+        with self._steps.around(call):
+            return self._run(call, conditions, operation)
+
+    def _run(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
         wait = self._open(call, conditions, is_sync=True)
         # Nothing can cancel this call or return before it, so it may take a message as soon as that is sent.
         is_alone = self._attempt.activity.is_sequential and not call.branch.level.is_parallel
@@ -104,6 +108,10 @@ class Waits:
     async def run_async(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
         for delay in self._steps.match(call, may_wait=True):
             await asyncio.sleep(delay)
+        async with self._steps.around_async(call):
+            return await self._run_async(call, conditions, operation)
+
+    async def _run_async(self, call: Call, conditions: dict[str, Any], operation: contextlib.ExitStack) -> Outcome:
         wait = self._open(call, conditions, is_sync=False)
         try:
             await self._attempt.guard.hold_async(self._clearance(wait))

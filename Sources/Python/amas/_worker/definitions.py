@@ -7,6 +7,7 @@ import uuid
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from .._checkpoints.directory.options import Directory
 from .._transport.endpoints import Transport, log, within
 from .._transport.lease import CALL_SECONDS
 from .._values.encoding import encode
@@ -20,7 +21,7 @@ OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
 PUBLIC_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
 LIST_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes", "once_tools")
 # The cluster does not get these, so they follow the version of the code.
-LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only", "tool_keys")
+LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only", "tool_keys", "directory")
 # An older cluster rejects these fields, so they are sent only if they are switched on.
 NEWER_OPTIONS: tuple[str, ...] = ("conversation", "record_days")
 # A worker with a version uses its own, unless they are among the agent's `overrides`.
@@ -40,6 +41,8 @@ def validate(definition: Mapping[str, Any]) -> None:
         number = definition.get(name, 0)
         if type(number) is not int or not 0 <= number <= limit:
             raise ValueError(f"{name} is {number!r}; it must be an integer from 0 to {limit}")
+    if not isinstance(directory := definition.get("directory", False), bool | Directory):
+        raise TypeError(f"directory is {directory!r}; it must be True, False or an amas.Directory")
     types = definition.get("child_task_types", [])
     if not isinstance(types, list | tuple) or not all(isinstance(name, str) for name in types):
         raise TypeError(f"child_task_types is {types!r}; it must be a list of task types")
@@ -115,6 +118,8 @@ def with_local_options(
         context._tool_keys = definition.get("tool_keys", {})
         if context._backtest:
             context._backtest.is_gateway_only = definition.get("gateway_only", False)
+        if directory := definition.get("directory"):
+            context._open_directory(Directory() if directory is True else directory)
         return function(context)
 
     return agent

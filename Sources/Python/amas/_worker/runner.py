@@ -137,6 +137,8 @@ class Runner:
         lease.end("the step has ended")
         is_failure = error is not None or attempt.suspension is not None
         attempt.close(cancels_checkpoints=is_failure)
+        if attempt.directory:
+            attempt.directory.close()
         if is_failure and (loop := self._loop):
             # The agent may have left hung threads in it.
             loop.renew_executor()

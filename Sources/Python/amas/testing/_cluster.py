@@ -155,6 +155,8 @@ class MemoryCluster:
         task.definition = self.definitions.get(task.agent, {})
         if task.instructions is None:
             task.instructions = {name: task.definition[name] for name in ("prompt", "model") if name in task.definition}
+        if conversation := self.conversation_of.get(task):
+            task.base_directory = conversation.directory
         task.unused_responses = list(task.model_responses)
         task.used_responses = {}
         self.leases[task.lease] = task

@@ -13,6 +13,8 @@ class MemoryConversation:
     key: str
     state: Json | None = None
     history: list[Any] = field(default_factory=list)
+    # The packs of its directory.
+    directory: list[str] = field(default_factory=list)
     # The sender, the message and the files of each turn, in the order of acceptance.
     turns: dict[MemoryTask, Json] = field(default_factory=dict)
     # The owner of its files. After a deletion, the same key has another.
@@ -30,6 +32,7 @@ class MemoryConversation:
         return {
             **(task.turn or {}),
             "state": self.state,
+            "directory": {"key": f"conversation-{self.id}", "packs": self.directory},
             "history_length": len(self.history),
             "unfinished_turns": unfinished,
             # An exported turn has its own unfinished turns.
@@ -41,6 +44,7 @@ class MemoryConversation:
 
     def commit(self, change: Json) -> None:
         self.state = change.get("state", self.state)
+        self.directory = change.get("directory", self.directory)
         if change.get("replace"):
             self.history = []
         self.history += change["append"]

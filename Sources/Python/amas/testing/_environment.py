@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
+from .._replay.history import DIRECTORY_PREFIX
 from .._transport.new_files import Attachment, Source, new_file
 from .._values.files import File, file_of, read_from, restore_files
 from .._values.moved_items import original_item
@@ -22,6 +23,7 @@ from ..errors import APIError
 from ..worker import Worker
 from ._cluster import MemoryCluster
 from ._conversation import MemoryConversation
+from ._directories import files_of
 from ._explicit import ExplicitRules
 from ._export import Export, read_step, restore
 from ._files import TEST
@@ -300,6 +302,11 @@ class Conversation:
         newest = copy.deepcopy(items if last is None else items[max(0, len(items) - last) :])
         return [original_item(item, self._cluster.files) for item in newest]
 
+    def directory(self) -> dict[str, bytes]:
+        """The files of `ctx.directory` after the last completed turn, as in `Run.directory`."""
+        with self._cluster.changed:
+            return files_of(self._cluster.files, self._stored().id, self._stored().directory)
+
     def turns(self, limit: int = 100) -> list[dict[str, Any]]:
         with self._cluster.changed:
             numbered = enumerate(self._stored().turns.items(), 1)
@@ -358,8 +365,23 @@ class Run:
     def checkpoints(self) -> dict[str, Any]:
         """The JSON of the stored values, by name."""
         with self._cluster.changed:
-            entries = self._task.checkpoints.items()
-            return {name: self._with_files(entry["value"]) for name, entry in entries if "value" in entry}
+            entries = (entry for entry in self._task.checkpoints.values() if entry.get("call") != DIRECTORY_PREFIX)
+            return {entry["name"]: self._with_files(entry["value"]) for entry in entries if "value" in entry}
+
+    def directory(self, at: str | None = None) -> dict[str, bytes]:
+        """The content of each regular file that `ctx.directory` has stored, by its relative path.
+
+        Args:
+            at: The checkpoint after which the directory is read. The default is the latest.
+        """
+        with self._cluster.changed:
+            entries = sorted(self._task.checkpoints.values(), key=lambda entry: entry["sequence"])
+            if at is not None:
+                if not self._task.is_stored(at):
+                    raise ValueError(f"{self.task_type} has no checkpoint {at!r}; it has {list(self.checkpoints)}")
+                entries = entries[: entries.index(self._task.checkpoints[at]) + 1]
+            snapshots = [self._task.base_directory, *(each["directory"]["packs"] for each in entries if "directory" in each)]
+            return files_of(self._cluster.files, self._cluster.owner_of(self._task), snapshots[-1])
 
     @property
     def emitted(self) -> list[Any]:

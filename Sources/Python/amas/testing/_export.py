@@ -88,6 +88,7 @@ def _restore_conversation(cluster: MemoryCluster, task: MemoryTask, turn: Json) 
     start = turn["start"]
     task.turn = {"key": start["key"], "turn": start["turn"], "public": turn["public"]}
     conversation = MemoryConversation(start["key"], start["state"], turn["history"])
+    conversation.directory = (start.get("directory") or {}).get("packs", [])
     conversation.turns[task] = {name: start[name] for name in ("sender", "message", "unfinished_turns")}
     conversation.turns[task]["files"] = start.get("files") or []
     cluster.conversations[task.agent, start["key"]] = conversation

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import BinaryIO, NamedTuple
 
+from .._checkpoints.directory.working_copy import MEDIA_TYPE
 from .._transport.new_files import NewFile, Stored
 from .._values.file_names import SIGNATURES, clean_name, detected_type
 from .._values.files import File, file_of, reference_of, references_in
@@ -56,7 +57,7 @@ class MemoryFiles:
 
     def create(self, owner: str, new: NewFile) -> Json:
         content = new.body.read_bytes() if isinstance(new.body, Path) else new.body
-        if len(content) > FILE_BYTES:
+        if len(content) > FILE_BYTES and new.media_type != MEDIA_TYPE:
             detail = f"the file has {len(content)} bytes; the limit is {FILE_BYTES >> 20} MiB"
             raise APIError(413, {"type": "too_large", "detail": detail})
         name = clean_name(new.name)

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.divergence import ADVICE
-from .._replay.history import ATTACHMENT_PREFIX
+from .._replay.history import ATTACHMENT_PREFIX, DIRECTORY_PREFIX
 from .._values.encoding import encode
 from ._cluster import MemoryCluster
 from ._task import Json, MemoryTask
@@ -29,7 +29,8 @@ class InterruptingTransport(MemoryTransport):
 
     def store(self, task: MemoryTask, request: Json, content: Json) -> None:
         super().store(task, request, content)
-        if "pending" not in content and not request["name"].startswith(ATTACHMENT_PREFIX) and not self._only_at_end:
+        is_internal = request["name"].startswith(ATTACHMENT_PREFIX) or request.get("call") == DIRECTORY_PREFIX
+        if "pending" not in content and not is_internal and not self._only_at_end:
             self._interrupt(task, self._skipped(task, f"it stored {request['name']!r}", is_final=False))
 
     def complete(self, task: MemoryTask, request: Json) -> None:

@@ -54,6 +54,9 @@ def _describe(attempt: Attempt, event: str, arguments: tuple[Any, ...]) -> str |
     if isinstance(path, int) or not flags & (os.O_WRONLY | os.O_RDWR):
         return None
     name = os.fsdecode(path)
+    if attempt.directory and name.startswith(str(attempt.directory.path.parent)):
+        # The package restores it between checkpoints, and has its own check for the agent's changes.
+        return None
     # An import writes its bytecode, and `ctx.download_upload` writes the same bytes each time.
     is_harmless = name == os.devnull or "__pycache__" in name or os.path.basename(name).startswith(".amas-")
     return None if is_harmless else f"writes the file {name}"

@@ -59,6 +59,8 @@ class MemoryTask:
     # The end of that delay, during which the task is waiting.
     retry_deadline: float = math.inf
     checkpoints: dict[str, Json] = field(default_factory=dict)
+    # The packs of its conversation's directory when it began.
+    base_directory: list[str] = field(default_factory=list)
     waits: dict[str, PendingWait] = field(default_factory=dict)
     # The waits that end its suspension.
     awaited: list[str] = field(default_factory=list)
@@ -205,7 +207,7 @@ class MemoryTask:
             "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
             "dry_replay": self.is_dry,
             **self.exported_job,
-            "features": ["divergence", "files", "flush", "once"],
+            "features": ["directories", "divergence", "files", "flush", "once"],
         }
 
     def document(self) -> Json:

@@ -33,6 +33,7 @@ DRY_REFUSAL: bytes = b'{"error": {"code": "dry_replay", "message": "a dry replay
 
 class MemoryTransport(Transport):
     logs_dry_replays = True
+    checks_directories = True
 
     def __init__(self, cluster: MemoryCluster, models_url: str = NO_MODELS_URL) -> None:
         super().__init__(models_url, "memory-key", None)
@@ -266,6 +267,8 @@ class MemoryTransport(Transport):
             if (child := request.get("cancel_child")) is not None:
                 self.cluster.cancel(self._child_to_cancel(task, child))
             content: Json = {key: request[key] for key in ("value", "error", "pending", "once") if key in request}
+            if "directory" in request:
+                content["directory"] = {"packs": request["directory"]["packs"]}
             self.store(task, request, {"once": known["once"], **content} if known and "once" in known else content)
         return {"stored": is_free, "cancelling": task.is_cancelling}
 
@@ -363,6 +366,7 @@ class MemoryTransport(Transport):
             entry = task.checkpoints.get(name, {})
             if entry.get("once") != "unknown" and entry.pop("error", None):
                 entry.pop("once", None)
+                entry.pop("directory", None)
                 entry["pending"] = True
         task.unknown_checkpoint = error.get("outcome_unknown")
         task.failures += 1

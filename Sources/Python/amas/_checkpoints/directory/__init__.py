@@ -1,0 +1,1 @@
+"""`ctx.directory`: a directory on the worker's disk whose changes commit with checkpoints."""
