@@ -187,7 +187,9 @@ extension CheckpointView {
         json.field("sequence", record.sequence)
         if record.isDiscarded { json.field("discarded", true) }
         if record.followsDroppedMessage { json.field("follows_dropped_message", true) }
-        if details.hasDirectory { json.field("directory", object: { $0.field("packs", strings: details.directory.packs) }) }
+        if details.hasDirectory {
+            json.field("directory", object: { $0.field("packs", strings: details.directory.packs) })
+        }
         switch details.onceCode {
         case .started: json.field("once", "started")
         case .unknown: json.field("once", "unknown")

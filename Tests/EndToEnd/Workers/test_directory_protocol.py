@@ -7,7 +7,6 @@ import pytest
 from harness import eventually, packs, unique
 from raw_worker import problem
 
-
 FAILURE = {"message": "failed", "retry": False}
 
 

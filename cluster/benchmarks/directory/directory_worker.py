@@ -56,10 +56,15 @@ def write_random(path: Path, megabytes: int) -> None:
             file.write(os.urandom(MEGABYTE))
 
 
+def create_repository() -> None:
+    copy_tree(repository)
+    git("init", "-q")
+    commit()
+
+
 def fill(ctx: amas.Context) -> dict[str, float]:
     ours = milliseconds(lambda: ctx.step("copy", copy_tree, ctx.directory))
-    theirs = milliseconds(lambda: (copy_tree(repository), git("init", "-q"), commit()))
-    return {"ours": ours, "theirs": theirs}
+    return {"ours": ours, "theirs": milliseconds(create_repository)}
 
 
 def edit(ctx: amas.Context, checkpoints: int, files: int) -> list[dict[str, float]]:

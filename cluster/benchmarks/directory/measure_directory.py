@@ -39,7 +39,8 @@ def anonymous_megabytes(pid: int) -> float:
 class Bench:
     def __init__(self, cluster: Cluster, tree: Path, repository: Path) -> None:
         self.cluster = cluster
-        self.command = [sys.executable, "-B", str(Path(__file__).with_name("directory_worker.py")), tree, repository]
+        script = Path(__file__).with_name("directory_worker.py")
+        self.command = [sys.executable, "-B", *map(str, (script, tree, repository))]
         self.chat = amas.Client(cluster.url, cluster.key).conversation("coder", "bench")
 
     def turn(self, *message: object) -> Turn:

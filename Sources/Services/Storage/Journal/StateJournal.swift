@@ -198,7 +198,9 @@ public struct StateJournal: Sendable {
     private func checkpoint(_ row: Row, in state: ClusterState) throws(PayloadError) -> JournalEntry {
         var entry = try outcome(ofCheckpoint: row, in: state)
         if row.record.details.hasDirectory {
-            entry.addContent { $0.field("changed_files", strings: row.record.details.directory.changed.map(policy.redact)) }
+            entry.addContent {
+                $0.field("changed_files", strings: row.record.details.directory.changed.map(policy.redact))
+            }
         }
         return entry
     }
