@@ -144,6 +144,7 @@ class Queue:
         environment = {name: value for name, value in os.environ.items() if not name.startswith("AMAS_")}
         environment |= {"AMAS_URL": url or self.cluster.url, "AMAS_TOKEN": self.cluster.key}
         environment |= {"CONFORMANCE": json.dumps(settings)} | ({"AMAS_VERSION": version} if version else {})
+        environment["AMAS_DIRECTORY_ROOT"] = self.stack.enter_context(tempfile.TemporaryDirectory())
         command = self.suite.commands.get(sdk or self.sdk) or pytest.skip(typescript.MISSING)
         worker = Worker(command, env=environment, stdout=self._output, stderr=self._output, start_new_session=True)
         self.workers.append(worker)

@@ -20,6 +20,7 @@ from typing import Any
 from .._replay.identity import Identity
 from ..checkpoint import RecordedAs, RetryPolicy
 from ..context import current
+from ._deepagents import watch_backends
 from ._versions import importing, requiring
 
 PACKAGE: str = "langgraph"
@@ -135,6 +136,7 @@ class _Node:
     """One execution of a node or a `@task`."""
 
     def __init__(self, task: Any, default_policies: Any) -> None:
+        watch_backends()
         scratchpad = answering(task.config[CONF][CONFIG_KEY_SCRATCHPAD], _on_interrupt)
         runtime = task.config[CONF][CONFIG_KEY_RUNTIME]
         self._stream_writer: Callable[[object], None] = runtime.stream_writer

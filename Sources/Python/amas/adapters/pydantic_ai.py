@@ -58,11 +58,12 @@ with importing(PACKAGE):
     from ._public import showing_tool
     from ._pydantic_files import messages_for_model, result_with_files, with_files
     from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering
+    from ._pydantic_workspaces import DirectoryWorkspace, in_workspace, recorded_operation
     from ._recordings import record
     from ._runs import Run, Tool, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
     from ._shared_state import tool_step
 
-__all__ = ["Durability", "gateway_model", "with_files"]
+__all__ = ["DirectoryWorkspace", "Durability", "gateway_model", "with_files"]
 
 # An attribute of the models that `gateway_model` returns.
 IS_GATEWAY: str = "_amas_is_gateway"
@@ -193,11 +194,14 @@ class _Backend(JournalCallableOperationBackend[Any]):
         if not is_in_agent():
             return await body()
         run = _run_of(self._durability)
+        body = in_workspace(body, operation_id, cache_key)
         title = name.removeprefix(f"{self._durability.name}__")
         if isinstance(operation_id, CapabilityOperationId):
             # Hooks call these from any task and in any order, so their arguments identify them.
             _, arguments, _ = cache_key
-            return await Unit(f"{run.name} {title}" if run else name, body, arguments).run_async()
+            name = f"{run.name} {title}" if run else name
+            recorded_as = recorded_operation(operation_id, cache_key)
+            return await Unit(name, body, arguments, recorded_as=recorded_as).run_async()
         if not run:
             return await Unit(name, body).run_async()
         if isinstance(operation_id, EventStreamHandlerId):

@@ -7,6 +7,7 @@ import hashlib
 import json
 import logging
 import os
+import shutil
 import sys
 import time
 import urllib.request
@@ -361,6 +362,95 @@ async def reporter(ctx):
     await effect(ctx, "work")
     log.info("after")
     return amas.Result(digest, summary="a summary", output="a report")
+
+
+DIRECTORY = amas.Directory(exclude=["cache"])
+
+
+def append(ctx, path, text):
+    file = ctx.directory / path
+    file.parent.mkdir(parents=True, exist_ok=True)
+    with file.open("a") as output:
+        output.write(f"{text}\n")
+
+
+async def write(ctx, name, path):
+    async def change():
+        append(ctx, path, name)
+        return await act(ctx, name)
+
+    return await mark(ctx, name, await ctx.astep(name, change))
+
+
+async def look(ctx):
+    async def read():
+        files = {str(path.relative_to(ctx.directory)): path for path in ctx.directory.rglob("*") if path.is_file()}
+        return {name: path.read_text().splitlines() for name, path in files.items() if not name.startswith("cache/")}
+
+    return await ctx.astep(amas.Checkpoint("look", read_only=True), read)
+
+
+@agent(directory=DIRECTORY)
+async def editor(ctx):
+    await write(ctx, "first", "log")
+    with contextlib.suppress(Declined):
+        await write(ctx, "second", "log")
+    await ctx.areceive("note")
+    await write(ctx, "third", "log")
+    return await look(ctx)
+
+
+@agent(directory=DIRECTORY)
+async def nester(ctx):
+    async def outer():
+        append(ctx, "log", "before")
+        await write(ctx, "inner", "log")
+        append(ctx, "log", "after")
+        return await act(ctx, "outer")
+
+    async def nest():
+        with contextlib.suppress(Declined):
+            await ctx.astep(amas.Checkpoint("outer", amas.RetryPolicy(2, backoff_seconds=0)), outer)
+
+    await asyncio.gather(write(ctx, "beside", "other"), nest())
+    return await look(ctx)
+
+
+@agent(directory=DIRECTORY)
+async def builder(ctx):
+    async def build():
+        append(ctx, "bin/run", "run")
+        (ctx.directory / "bin/run").chmod(0o755)
+        os.utime(ctx.directory / "bin/run", (10**9, 10**9))
+        (ctx.directory / "latest").symlink_to("bin/run")
+        (ctx.directory / "empty").mkdir()
+        for path in "gone/file", "cache/file", os.fsdecode(b"n\xff"):
+            append(ctx, path, "raw")
+
+    async def prune():
+        shutil.rmtree(ctx.directory / "gone")
+
+    async def inspect():
+        status = (ctx.directory / "bin/run").stat()
+        return {
+            "names": sorted(name.hex() for name in os.listdir(os.fsencode(ctx.directory))),
+            "mode": status.st_mode & 0o777,
+            "time": int(status.st_mtime),
+            "target": os.readlink(ctx.directory / "latest"),
+        }
+
+    await ctx.astep("build", build)
+    await ctx.astep("prune", prune)
+    await ctx.areceive("note")
+    return await ctx.astep(amas.Checkpoint("inspect", read_only=True), inspect)
+
+
+@agent(conversation=True, directory=DIRECTORY)
+async def diary(ctx):
+    await write(ctx, ctx.message, "log")
+    if ctx.message == "fail":
+        raise amas.NonRetryableError("the turn fails")
+    return await look(ctx)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,118 @@
+"""A framework's files are in `ctx.directory`, or a replay that lacks them fails."""
+
+import shutil
+
+import pytest
+from amas.adapters import langgraph as langgraph_adapter
+from amas.adapters.pydantic_ai import DirectoryWorkspace, Durability
+from amas.testing import Environment
+from langchain_core.language_models import BaseChatModel
+from langchain_core.messages import AIMessage
+from langchain_core.outputs import ChatGeneration, ChatResult
+from langchain_core.tools import tool
+from pydantic_ai import Agent, ModelResponse, RunContext, TextPart, ToolCallPart
+from pydantic_ai.capabilities import LocalWorkspace
+from pydantic_ai.models.function import FunctionModel
+
+COMMANDS = ["echo first >> report.txt", None, "echo second >> report.txt; cat report.txt"]
+
+
+def pydantic_writer(root):
+    def model(messages, info):
+        if (turn := len(messages) // 2) == len(COMMANDS):
+            return ModelResponse([TextPart(messages[-1].parts[0].content)])
+        call = ("shell", {"command": COMMANDS[turn]}) if COMMANDS[turn] else ("pause", {})
+        return ModelResponse([ToolCallPart(*call, f"call-{turn}")])
+
+    workspace = LocalWorkspace(root) if root else DirectoryWorkspace()
+    writer = Agent(FunctionModel(model), name="Writer", capabilities=[Durability(), workspace])
+
+    @writer.tool
+    async def shell(run: RunContext, command: str) -> str:
+        return (await run.workspace.run(command, shell=True)).stdout
+
+    @writer.tool_plain(requires_approval=True)
+    async def pause() -> str:
+        return "approved"
+
+    async def agent(ctx):
+        return (await writer.run("Write the report.")).output.split()
+
+    return agent
+
+
+class DeepModel(BaseChatModel):
+    _llm_type = "scripted"
+
+    def bind_tools(self, tools, **options):
+        return self
+
+    def _generate(self, messages, stop=None, run_manager=None, **options):
+        calls = [
+            ("write_file", {"file_path": "/report.txt", "content": "first\n"}),
+            ("pause", {}),
+            ("execute", {"command": COMMANDS[-1]}),
+        ]
+        if (turn := sum(message.type == "ai" for message in messages)) == len(calls):
+            message = AIMessage(messages[-1].content)
+        else:
+            message = AIMessage("", tool_calls=[{"name": calls[turn][0], "args": calls[turn][1], "id": f"call-{turn}"}])
+        return ChatResult(generations=[ChatGeneration(message=message)])
+
+
+def deep_graph(ctx, root):
+    from deepagents import create_deep_agent
+    from deepagents.backends import LocalShellBackend
+
+    @tool
+    def pause() -> str:
+        """Waits for a user."""
+        return ctx.request_approval("pause").reason
+
+    return create_deep_agent(DeepModel(), [pause], backend=LocalShellBackend(root_dir=root or ctx.directory))
+
+
+def deep_writer(root):
+    pytest.importorskip("deepagents")
+    langgraph_adapter.install()
+    return lambda ctx: deep_graph(ctx, root).invoke({"messages": "Write."})["messages"][-1].content.split()[:2]
+
+
+def async_deep_writer(root):
+    deep_writer(root)
+
+    async def agent(ctx):
+        return (await deep_graph(ctx, root).ainvoke({"messages": "Write."}))["messages"][-1].content.split()[:2]
+
+    return agent
+
+
+@pytest.fixture(params=[pydantic_writer, deep_writer, async_deep_writer])
+def writer(request):
+    return request.param
+
+
+def test_its_files_survive_every_interruption(writer):
+    with Environment(interrupt=True, approve_all=True) as env:
+        env.add(writer(None), "writer", directory=True)
+        run = env.submit("writer")
+        assert run.result() == ["first", "second"]
+        assert run.directory() == {"report.txt": b"first\nsecond\n"}
+
+
+def test_a_replay_without_the_files_of_another_directory_fails_until_they_are_back(writer, tmp_path):
+    root = tmp_path / "shared"
+    root.mkdir()
+    with Environment() as env:
+        env.add(writer(root), "writer")
+        run = env.submit("writer")
+        root.rename(tmp_path / "other disk")
+        root.mkdir()
+        run.approve()
+        assert run.status == "failed"
+        assert "such as 'report.txt'" in run.error
+        assert "directory=True" in run.error
+
+        shutil.copytree(tmp_path / "other disk", root, dirs_exist_ok=True)
+        run.resume()
+        assert run.result() == ["first", "second"]
