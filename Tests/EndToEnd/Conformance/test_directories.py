@@ -6,6 +6,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
+from harness.transport import fetch
 from scenarios import scenario
 
 
@@ -78,11 +79,12 @@ def test_a_restore_keeps_modes_times_links_and_names_but_no_excluded_path(queue)
 def test_plain_tar_restores_the_packs(queue):
     run = build(queue)
     path = f"/tasks/{run.id}/directory"
+    headers = {"Authorization": f"Bearer {queue.cluster.key}"}
     with tempfile.TemporaryDirectory() as name:
         target = Path(name)
-        first, second = queue.cluster.api("GET", f"{path}?consistency=strong")["packs"]
+        first, second = queue.cluster.api("GET", path)["packs"]
         for pack in first, second:
-            content = queue.cluster.send("GET", f"/api/v1{path}/{pack['id']}").body
+            _, content = fetch(f"{queue.cluster.url}/api/v1{path}/{pack['id']}", headers)
             subprocess.run(["tar", "-xzpf", "-", "-C", target], input=content, check=True, capture_output=True)
         assert sorted((target / "deleted").read_bytes().split(b"\0")) == [b"", b"files/gone", b"files/gone/file"]
         files = target / "files"

@@ -2,10 +2,12 @@
 
 import shutil
 
+import amas
 import pytest
 from amas.adapters import langgraph as langgraph_adapter
-from amas.adapters.pydantic_ai import DirectoryWorkspace, Durability
+from amas.adapters.pydantic_ai import DirectoryWorkspace, Durability, gateway_model
 from amas.testing import Environment
+from harness import eventually
 from langchain_core.language_models import BaseChatModel
 from langchain_core.messages import AIMessage
 from langchain_core.outputs import ChatGeneration, ChatResult
@@ -13,6 +15,7 @@ from langchain_core.tools import tool
 from pydantic_ai import Agent, ModelResponse, RunContext, TextPart, ToolCallPart
 from pydantic_ai.capabilities import LocalWorkspace
 from pydantic_ai.models.function import FunctionModel
+from scripted import script
 
 COMMANDS = ["echo first >> report.txt", None, "echo second >> report.txt; cat report.txt"]
 
@@ -90,6 +93,49 @@ def async_deep_writer(root):
 @pytest.fixture(params=[pydantic_writer, deep_writer, async_deep_writer])
 def writer(request):
     return request.param
+
+
+def test_a_backtest_has_a_scratch_copy_as_of_each_checkpoint(recorded):
+    looks = []
+
+    def look(path):
+        looks.append((path, path.read_text()))
+
+    def code(ctx):
+        for text in "ab":
+            ctx.step("write", (ctx.directory / "file").write_text, text)
+            ctx.step(amas.Checkpoint("look", read_only=True), look, ctx.directory / "file")
+
+    agent = recorded(code, version="1", directory=True)
+    task = agent.record()
+    agent.add_version("2")
+    run = agent.backtest(task, version="2")
+    assert (run.outcome, run.paid) == ("same", 0), run
+    (real, *_, scratch), texts = zip(*looks, strict=True)
+    assert (texts, real == scratch) == (("a", "b", "a", "b"), False)
+    eventually(lambda: not scratch.exists(), "the worker to remove the scratch copy")
+
+
+def test_a_backtest_finds_the_records_of_a_run_with_a_workspace(recorded):
+    writer = Agent(gateway_model(), name="Writer", capabilities=[Durability(), DirectoryWorkspace()])
+
+    @writer.tool
+    async def save(run: RunContext) -> None:
+        await run.workspace.write_bytes("file", b"saved")
+
+    @writer.tool
+    async def load(run: RunContext) -> str:
+        return (await run.workspace.read_bytes("file")).decode()
+
+    async def code(ctx):
+        return (await writer.run(script([("save", {})], [("load", {})]))).output
+
+    agent = recorded(code, version="1", directory=True, read_only_tools=["load"])
+    task = agent.record()
+    assert "saved" in task.data
+    agent.add_version("2")
+    run = agent.backtest(task, version="2")
+    assert (run.outcome, run.paid) == ("same", 0), run
 
 
 def test_its_files_survive_every_interruption(writer):

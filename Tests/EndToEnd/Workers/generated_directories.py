@@ -164,20 +164,21 @@ def expected(program: tuple, root: Path) -> tuple[dict, dict]:
 class Interpreter:
     """Calls `disturb` wherever a worker could die."""
 
-    def __init__(self, program: tuple, disturb: Callable[[amas.Context], None]) -> None:
+    def __init__(self, program: tuple, disturb: Callable[[amas.Context], None], delay_seconds: float = 1) -> None:
         self._program = program
+        self._delay_seconds = delay_seconds
         self._disturb = disturb
         self._failed: set[str] = set()
         self.seen: list[tuple[str, dict]] = []
 
     def agent(self, ctx: amas.Context) -> dict:
         self._run(ctx, self._program)
-        ctx.delay(1)
+        ctx.delay(self._delay_seconds)
         return ctx.step(amas.Checkpoint("tree", read_only=True), describe, ctx.directory)
 
     async def async_agent(self, ctx: amas.Context) -> dict:
         await self._run_async(ctx, self._program)
-        await ctx.adelay(1)
+        await ctx.adelay(self._delay_seconds)
         return await ctx.astep(amas.Checkpoint("tree", read_only=True), asyncio.to_thread, describe, ctx.directory)
 
     def _run(self, ctx: amas.Context, nodes: tuple) -> None:
@@ -197,7 +198,7 @@ class Interpreter:
                 case Look():
                     self.seen.append((node.name, ctx.step(_options(node), describe, ctx.directory / node.area)))
                 case Delay():
-                    ctx.delay(1)
+                    ctx.delay(self._delay_seconds)
 
     def _branch(self, ctx: amas.Context, number: int, nodes: tuple) -> None:
         with ctx.branch(number):
@@ -225,7 +226,7 @@ class Interpreter:
                     path = ctx.directory / node.area
                     self.seen.append((node.name, await ctx.astep(_options(node), asyncio.to_thread, describe, path)))
                 case Delay():
-                    await ctx.adelay(1)
+                    await ctx.adelay(self._delay_seconds)
 
     async def _async_branch(self, ctx: amas.Context, number: int, nodes: tuple) -> None:
         with ctx.branch(number):

@@ -199,7 +199,8 @@ class MemoryTransport(Transport):
 
     def _serve(self, path: str, request: Json, may_block: bool) -> object:
         if path == "/agents":
-            return self.cluster.definitions.setdefault(request["agent_id"], request)
+            self.cluster.definitions.setdefault(request["agent_id"], request)
+            return request
         if path == "/work/claim":
             has_task = self.cluster.changed.wait_for(lambda: self.cluster.queue, CLAIM_SECONDS if may_block else 0)
             return {"jobs": [self._job(self.cluster.claim())]} if has_task else None
