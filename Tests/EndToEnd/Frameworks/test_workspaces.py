@@ -45,7 +45,9 @@ def pydantic_writer(root):
 
 
 class DeepModel(BaseChatModel):
-    _llm_type = "scripted"
+    @property
+    def _llm_type(self):
+        return "scripted"
 
     def bind_tools(self, tools, **options):
         return self

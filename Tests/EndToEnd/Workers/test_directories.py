@@ -26,7 +26,7 @@ def test_generated_agents_finish_on_another_disk_after_a_kill(cluster, client, s
     start("second", 1)
     for seed, task in zip(SEEDS, tasks, strict=True):
         (root := tmp_path / str(seed)).mkdir()
-        finished = client.wait(task, timeout=TIMEOUT)
+        finished = client.wait(task.id, timeout=TIMEOUT)
         assert (finished.error, finished.data) == (None, expected(generate(seed, may_fail=False), root)[0])
 
 
@@ -54,8 +54,8 @@ def test_the_journal_lists_the_changes_and_a_lost_pack_fails_the_step(cluster, c
         (pack,) = cluster.api("GET", f"/tasks/{task.id}/directory")["packs"]
         row = f"(SELECT file_id FROM files WHERE reference_id = '{pack['id']}')"
         cluster.psql("-c", f"UPDATE file_chunks SET data = overlay(data placing 'xx' from 20) WHERE file_id = {row}")
-        client.approve(task)
-        failed = client.wait(task, timeout=TIMEOUT)
+        client.approve(task.id)
+        failed = client.wait(task.id, timeout=TIMEOUT)
     finally:
         worker.stop()
     assert "the cluster has lost one of its packs" in failed.error

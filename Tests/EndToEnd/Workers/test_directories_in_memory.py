@@ -6,6 +6,7 @@ import io
 import os
 import shutil
 import subprocess
+import sys
 import tarfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -84,7 +85,10 @@ def test_a_long_history_has_few_packs_and_does_not_rewrite_a_large_one(env):
 
     run = submit(env, agent)
     assert run.result() == 100
-    assert max(len(each["directory"]["packs"]) for each in run._task.checkpoints.values() if "directory" in each) == MOST_PACKS
+    assert (
+        max(len(each["directory"]["packs"]) for each in run._task.checkpoints.values() if "directory" in each)
+        == MOST_PACKS
+    )
     assert sum("files/14" in members_of(pack) for pack in packs_of(env)) == 1
 
 
@@ -156,7 +160,9 @@ def test_read_only_directories_pipes_and_links_survive_a_rollback_and_a_restore(
     eventually(lambda: not list(root.iterdir()), "the worker to remove the directory", TIMEOUT, interval=0.01)
 
 
-@pytest.mark.parametrize("names", [["files/../escaped"], ["/escaped"], ["other/file"], ["files/link", "files/link/file"]])
+@pytest.mark.parametrize(
+    "names", [["files/../escaped"], ["/escaped"], ["other/file"], ["files/link", "files/link/file"]]
+)
 def test_a_restore_refuses_a_pack_that_would_write_elsewhere(env, tmp_path, names):
     def agent(ctx):
         ctx.step("write", append, ctx, "a")
@@ -244,7 +250,9 @@ def test_writers_take_turns_and_a_reader_runs_beside_them(env):
 
     async def agent(ctx):
         has_read = asyncio.Event()
-        await asyncio.gather(*(ctx.astep(each, write, ctx, each, has_read) for each in "abc"), ctx.astep(LOOK, look, has_read))
+        await asyncio.gather(
+            *(ctx.astep(each, write, ctx, each, has_read) for each in "abc"), ctx.astep(LOOK, look, has_read)
+        )
 
     assert submit(env, agent).directory() == {"log": b"aabbcc"}
 
@@ -367,11 +375,13 @@ def test_a_race_between_writers_is_refused(env, contestant):
         assert "the loser of a race" in run.error
 
 
-def test_a_program_that_outlives_its_attempt_is_stopped(env):
+@pytest.mark.parametrize("works_inside", [True, False])
+def test_a_program_that_outlives_its_attempt_is_stopped(env, works_inside):
     programs = []
 
     def start(directory):
-        programs.append(subprocess.Popen(["sleep", "600"], cwd=directory, start_new_session=True))
+        command = [sys.executable, "-c", "import time; time.sleep(600)", "." if works_inside else directory]
+        programs.append(subprocess.Popen(command, cwd=directory if works_inside else None, start_new_session=True))
 
     def agent(ctx):
         ctx.step("start", start, ctx.directory)

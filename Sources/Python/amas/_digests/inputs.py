@@ -7,8 +7,8 @@ import collections
 import contextlib
 import functools
 import hashlib
-import sys
 import pathlib
+import sys
 import types
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any

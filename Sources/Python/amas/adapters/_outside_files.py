@@ -75,6 +75,8 @@ class OutsideFiles:
             return
         note = self._last_note(attempt, call.branch.enclosing_run())
         if note and note["files"] and not self._has_any(note["files"]):
+            # This may be a thread beside the function, and the suspension must not wait for that.
+            call.is_spoiled = True
             attempt.suspend(
                 NonRetryableError(
                     f"the workspace {self._root} lacks the files that the finished checkpoint {note['checkpoint']!r} "

@@ -380,7 +380,10 @@ class Run:
                 if not self._task.is_stored(at):
                     raise ValueError(f"{self.task_type} has no checkpoint {at!r}; it has {list(self.checkpoints)}")
                 entries = entries[: entries.index(self._task.checkpoints[at]) + 1]
-            snapshots = [self._task.base_directory, *(each["directory"]["packs"] for each in entries if "directory" in each)]
+            snapshots = [
+                self._task.base_directory,
+                *(each["directory"]["packs"] for each in entries if "directory" in each),
+            ]
             return files_of(self._cluster.files, self._cluster.owner_of(self._task), snapshots[-1])
 
     @property

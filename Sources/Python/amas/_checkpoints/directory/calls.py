@@ -31,17 +31,17 @@ class DirectoryCalls:
         self._prepare: Callable[[Call], None] = prepare
 
     def start(self, call: Call) -> None:
-        if not _is_clock(call):
+        if _may_use_files(call):
             self._take_turn(self.directory.begin(call))
 
     async def start_async(self, call: Call) -> None:
-        if not _is_clock(call):
+        if _may_use_files(call):
             await self._take_turn_async(self.directory.begin(call), call)
 
     def end(self, call: Call, error: BaseException | None) -> BaseException | None:
         """Returns the function's error, or else what has kept its outcome from getting the turn."""
         try:
-            if not _is_clock(call) and (frame := self.directory.end(call, has_returned=error is None)):
+            if _may_use_files(call) and (frame := self.directory.end(call, has_returned=error is None)):
                 self._take_turn(frame)
         except BaseException as interruption:
             call.is_spoiled = True
@@ -50,7 +50,7 @@ class DirectoryCalls:
 
     async def end_async(self, call: Call, error: BaseException | None) -> BaseException | None:
         try:
-            if not _is_clock(call) and (frame := self.directory.end(call, has_returned=error is None)):
+            if _may_use_files(call) and (frame := self.directory.end(call, has_returned=error is None)):
                 await self._take_turn_async(frame, call)
         except GeneratorExit:
             raise
@@ -125,3 +125,8 @@ class DirectoryCalls:
 def _is_clock(call: Call) -> bool:
     """`ctx.now` runs no code of the agent, and reads no file."""
     return not call.has_key and call.is_read_only
+
+
+def _may_use_files(call: Call) -> bool:
+    """Of the package's own calls, only the upload of a child's file needs a restore."""
+    return call.has_key or call.options.name == "(file)"

@@ -82,7 +82,7 @@ class DurableDirectory:
     def begin(self, call: Call) -> Frame:
         """Registers a try of the call's function."""
         with self.lease.lock:
-            is_effect = call.has_key and not call.is_read_only
+            is_effect = call.has_key and not call.is_read_only and not call.recorded_as.is_model_turn
             if is_effect and call.branch.is_in_race:
                 self._refuse_race(f"checkpoint {call.name!r} is inside a race; give it read_only=True")
             is_writer = not self.lease.is_backtest and (is_effect or self._commits.has_changes_inside(call.name))
@@ -381,7 +381,9 @@ class DurableDirectory:
 
     def _description(self, snapshot: Snapshot) -> dict[str, object]:
         changed = _visible(self._copy.paths_between(self._head, snapshot))
-        listed = [path.encode(errors="surrogateescape").decode(errors="replace") for path in changed[:MOST_LISTED_PATHS]]
+        listed = [
+            path.encode(errors="surrogateescape").decode(errors="replace") for path in changed[:MOST_LISTED_PATHS]
+        ]
         while sum(len(path.encode()) for path in listed) > LISTED_BYTES:
             listed.pop()
         return {"packs": list(snapshot), "changed": listed, "changed_count": len(changed)}

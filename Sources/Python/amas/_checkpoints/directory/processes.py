@@ -10,11 +10,11 @@ MOST_ROUNDS: int = 5
 
 
 def stop_processes(directory: str, worker_group: int) -> None:
-    """Kills the processes whose working directory is inside. They could write into the next attempt's by its path."""
-    prefix = f"{os.path.realpath(directory)}/"
+    """Kills the processes that work inside it or name it, because the next attempt has the same path."""
+    prefixes = f"{directory}/", f"{os.path.realpath(directory)}/"
     stopped = {os.getpid()}
     for _ in range(MOST_ROUNDS):
-        found = {pid for pid in _process_ids() if pid not in stopped and _belongs_to_agent(pid, prefix, worker_group)}
+        found = {pid for pid in _process_ids() if pid not in stopped and _belongs_to_agent(pid, prefixes, worker_group)}
         if not found:
             return
         for pid in found:
@@ -29,10 +29,11 @@ def _process_ids() -> list[int]:
     return []
 
 
-def _belongs_to_agent(pid: int, prefix: str, worker_group: int) -> bool:
+def _belongs_to_agent(pid: int, prefixes: tuple[str, ...], worker_group: int) -> bool:
     """A user's shell or editor has a terminal, and is not in the worker's process group."""
     try:
-        if not os.readlink(f"/proc/{pid}/cwd").startswith(prefix):
+        arguments = os.fsdecode(Path(f"/proc/{pid}/cmdline").read_bytes())
+        if not os.readlink(f"/proc/{pid}/cwd").startswith(prefixes) and not any(each in arguments for each in prefixes):
             return False
         _, _, group, _, terminal, *_ = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
     except (OSError, ValueError):
