@@ -278,6 +278,22 @@ def test_a_function_that_waits_holds_no_turn_and_repeats_no_change(env):
     assert (run.status, run.directory()) == ("completed", {"log": b"abc"})
 
 
+def test_reading_the_clock_does_not_tie_a_function_to_an_old_snapshot(env):
+    def stamp(ctx):
+        ctx.now()
+        append(ctx, "b")
+        if ctx.attempt == 1:
+            env._cluster.expire(ctx._lease.token)
+
+    def agent(ctx):
+        if ctx.attempt > 1:
+            ctx.step("sibling", append, ctx, "a")
+        ctx.step("stamp", stamp, ctx)
+
+    run = submit(env, agent)
+    assert (run.error, run.directory()) == (None, {"log": b"ab"})
+
+
 def test_a_next_try_replaces_the_changes_before_an_inner_checkpoint_that_failed(env):
     tries = iter("ab")
 

@@ -12,6 +12,7 @@ from ..._replay.current import is_on_event_loop
 from ..._replay.tree import Call
 from ...errors import NonRetryableError
 from ..turns import pass_turn
+from .commits import is_clock
 from .durable import BLOCKED_LOOP, DurableDirectory, Owner
 from .turn import Frame
 
@@ -62,7 +63,7 @@ class DirectoryCalls:
     @contextlib.contextmanager
     def around(self, call: Call) -> Iterator[None]:
         """The function that makes the call does not hold the turn meanwhile."""
-        frame = None if _is_clock(call) else self.directory.open_call(call)
+        frame = None if is_clock(call.identity) else self.directory.open_call(call)
         try:
             if self._needs_check(call):
                 self.directory.check()
@@ -76,7 +77,7 @@ class DirectoryCalls:
 
     @contextlib.asynccontextmanager
     async def around_async(self, call: Call) -> AsyncIterator[None]:
-        frame = None if _is_clock(call) else self.directory.open_call(call)
+        frame = None if is_clock(call.identity) else self.directory.open_call(call)
         try:
             await self._hand_over_async(frame, call)
             yield
@@ -120,11 +121,6 @@ class DirectoryCalls:
         except asyncio.CancelledError:
             await asyncio.gather(work, return_exceptions=True)
             raise
-
-
-def _is_clock(call: Call) -> bool:
-    """`ctx.now` runs no code of the agent, and reads no file."""
-    return not call.has_key and call.is_read_only
 
 
 def _may_use_files(call: Call) -> bool:

@@ -7,6 +7,7 @@ from typing import Any
 
 from ..._replay.entry import Entry
 from ..._replay.history import History
+from ..._replay.identity import Identity
 from .trees import Snapshot
 
 
@@ -122,12 +123,19 @@ class Commits:
             return
         self._sequences[entry.name] = entry.sequence
         snapshot = tuple(stored["packs"]) if (stored := entry.content.get("directory")) else None
+        if entry.identity and snapshot is None and is_clock(entry.identity):
+            return
         if entry.identity:
             kind = Kind.PENDING if entry.is_pending else Kind.FINISHED
             self.add(entry.name, entry.identity.prefix[:-1], kind, snapshot)
         elif snapshot is not None:
             details = entry.content["value"]
             self.add(entry.name, entry.name.rpartition("/")[0], Kind(details["kind"]), snapshot, details)
+
+
+def is_clock(identity: Identity) -> bool:
+    """`ctx.now` has no function of the agent. Its caller keeps the turn, so it is no place in a replay."""
+    return identity.base.rpartition(":")[2] == "now" and not identity.notes.code and not identity.notes.is_framework
 
 
 def _is_reversal_of(commit: Commit, name: str) -> bool:

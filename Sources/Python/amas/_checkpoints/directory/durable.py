@@ -16,7 +16,7 @@ from ..._transport.lease import Lease
 from ..._values.encoding import encode
 from ...checkpoint import FrameworkCheckpoint
 from ...errors import Error, NonRetryableError
-from .commits import Commits, Kind
+from .commits import Commits, Kind, is_clock
 from .location import Location
 from .options import Directory
 from .trees import FILES, HOME, DirectoryError, Snapshot
@@ -192,7 +192,8 @@ class DurableDirectory:
     def note_stored(self, call: Call, has_value: bool) -> None:
         with self.lease.lock:
             snapshot = self._storing.pop(call, None) if has_value else None
-            self._commits.add(call.name, call.identity.prefix[:-1], Kind.FINISHED, snapshot)
+            if snapshot is not None or not is_clock(call.identity):
+                self._commits.add(call.name, call.identity.prefix[:-1], Kind.FINISHED, snapshot)
             if has_value and self.writes(call):
                 self._publish()
                 self._turn.leave(self._frames[call])
