@@ -77,7 +77,8 @@ class _ClaudeCode:
         return arguments, fixed | models | {"ANTHROPIC_AUTH_TOKEN": launch.key}
 
     def classify(self, path: str, headers: Mapping[str, str]) -> tuple[Purpose, str]:
-        kind = headers.get("x-claude-code-request-class", "") if path == "/v1/messages" else ""
+        is_main_agent = path == "/v1/messages" and "x-claude-code-agent-id" not in headers
+        kind = headers.get("x-claude-code-request-class", "") if is_main_agent else ""
         return _PURPOSES.get(kind, Purpose.OTHER), headers.get("x-claude-code-session-id", "")
 
     def results_in(self, request: Any) -> list[str]:

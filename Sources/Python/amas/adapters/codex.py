@@ -9,7 +9,7 @@ from ..context import Context
 from ._coding import run as _coding
 from ._coding.driver import Options
 from ._coding.process import json_object
-from ._coding.program import PROMPT, Command, Failure, Launch, Output, Purpose, Reply
+from ._coding.program import PROMPT, Command, CommandEnded, Failure, Launch, Output, Purpose, Reply
 
 __all__ = ["run"]
 
@@ -109,7 +109,9 @@ class _Codex:
         item = line.get("item", {})
         match line.get("type"), item.get("type"):
             case "item.started", "command_execution":
-                yield Command(item["command"])
+                yield Command(item["command"], item["id"])
+            case "item.completed", "command_execution":
+                yield CommandEnded(item["id"])
             case "item.started", "mcp_tool_call":
                 yield Command(f"{item['server']}: {item['tool']}")
             case "item.completed", "file_change":

@@ -12,17 +12,20 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..._replay import cancellation
+from ..._transport.endpoints import within
 from ..._worker.proxy import HOST, loopback_url
 from ...context import Context
 from ...errors import Error, NonRetryableError
 from .process import Exit, Line, Process
-from .program import PROMPT, Command, Launch, Program, Reply
-from .relay import BudgetSpent, Compacted, ModelEvent, Order, Relay, Response, Text, TurnRequest
+from .program import PROMPT, Command, CommandEnded, Launch, Program, Purpose, Reply
+from .relay import BudgetSpent, HeldRequest, ModelEvent, Order, Relay, Response, Text
 from .session import Session
 
 POLL_SECONDS: float = 0.1
 TRANSCRIPT_POLL_SECONDS: float = 0.01
 TRANSCRIPT_SECONDS: float = 30
+# How long a snapshot waits for commands that outlast their tool calls. One may be a server, which never ends.
+COMMAND_SECONDS: float = 120
 # Any other variable of the worker may be a credential.
 INHERITED_VARIABLES: tuple[str, ...] = ("LANG", "LC_ALL", "LOGNAME", "PATH", "SHELL", "TMPDIR", "TZ", "USER")
 LOGGER: str = "amas.command"
@@ -51,10 +54,11 @@ class Driver:
         self._ctx: Context = ctx
         self._program: Program = program
         self._events: queue.SimpleQueue[ModelEvent | Line | Exit] = queue.SimpleQueue()
-        self._request: TurnRequest | None = None
+        self._request: HeldRequest | None = None
         self._response: bytes | None = None
         # The tool results in the last request. None before the first one.
         self._sent: set[str] | None = None
+        self._running_commands: set[str] = set()
         self._reply: str = ""
         self._failure: str = ""
         if not (executable := shutil.which(options.executable)):
@@ -78,16 +82,20 @@ class Driver:
         self._cleanup.close()
 
     def advance(self) -> None:
-        """Returns when the program has exited, or waits for a turn's response and could be resumed from the disk."""
+        """Returns when the program has exited, or waits for a model's response and could be resumed from the disk."""
         while not self._request and self.result is None:
             self._handle_event()
+        is_early = within(COMMAND_SECONDS)
+        while self._running_commands and self.result is None and is_early():
+            self._handle_event()
+        self._running_commands.clear()
 
     def call_model(self) -> bytes:
         """Forwards the waiting request, and those that repeat it after an error. It emits the response's text."""
         forwarded = None
         self._response = None
         while self._response is None:
-            request = self._waiting_request()
+            request = self._waiting_turn()
             if request is not forwarded:
                 request.orders.put(Order.FORWARD)
                 forwarded = request
@@ -95,11 +103,15 @@ class Driver:
         return self._response
 
     def respond(self, response: bytes) -> None:
-        self._waiting_request().orders.put(response)
+        self._waiting_turn().orders.put(response)
         self._request = None
 
-    def _waiting_request(self) -> TurnRequest:
+    def _waiting_turn(self) -> HeldRequest:
         self.advance()
+        while self._request and self._request.purpose is Purpose.COMPACTION:
+            self._release(self._request)
+            self._request = None
+            self.advance()
         if not self._request:
             raise Error(f"{self._program.title} has exited before it got the model's response: {self.result}")
         return self._request
@@ -111,7 +123,7 @@ class Driver:
         except queue.Empty:
             return
         match event:
-            case TurnRequest():
+            case HeldRequest():
                 self._accept(event)
             case Text():
                 if event.request is self._request:
@@ -121,8 +133,6 @@ class Driver:
                     if event.body is None:
                         raise BrokenResponse(f"the model's response to {self._program.title} has broken off")
                     self._response = event.body
-            case Compacted():
-                self.session.update(self.session.id, ())
             case BudgetSpent():
                 raise Error(f"a model call of {self._program.title} was refused: {event.message}")
             case Line():
@@ -135,8 +145,11 @@ class Driver:
         if self._ctx._lease.is_cancelling:
             cancellation.interrupt_checkpoint(self._ctx._attempt.branch())
 
-    def _accept(self, request: TurnRequest) -> None:
+    def _accept(self, request: HeldRequest) -> None:
         results = set(self._program.results_in(json.loads(request.body)))
+        if request.purpose is Purpose.COMPACTION and not self._follows_tools(request, results):
+            self._release(request)
+            return
         if self._sent is None:
             if self.session.id not in (None, request.session):
                 raise self._lost_session(f"the program has started the session {request.session} instead")
@@ -149,15 +162,29 @@ class Driver:
             self._await_transcript(added)
         self._sent = results
         if self._request:
-            self._request.orders.put(Order.DROP)
+            self._release(self._request)
         self._request = request
+
+    def _follows_tools(self, request: HeldRequest, results: set[str]) -> bool:
+        """Such a compaction gets a snapshot before it, so that a crash during it repeats no command."""
+        is_own = request.session == self.session.id
+        return is_own and not self._request and self._sent is not None and not results <= self._sent
+
+    def _release(self, request: HeldRequest) -> None:
+        """Forwards a compaction, or drops a turn's request that the program has repeated."""
+        if request.purpose is not Purpose.COMPACTION:
+            request.orders.put(Order.DROP)
+            return
+        if request.session == self.session.id:
+            self.session.update(request.session, ())
+        request.orders.put(Order.FORWARD)
 
     def _await_transcript(self, marks: set[str]) -> None:
         """A program may send a request before it has written what the request contains."""
-        deadline = time.monotonic() + TRANSCRIPT_SECONDS
+        is_early = within(TRANSCRIPT_SECONDS)
         while not self.session.has_saved(marks):
             self._check()
-            if time.monotonic() > deadline:
+            if not is_early():
                 raise Error(
                     f"{self._program.title} has not saved its session within {TRANSCRIPT_SECONDS:.0f} s, so it could "
                     "not be resumed. Use a tested version, and no option that turns off its session files."
@@ -167,15 +194,22 @@ class Driver:
     def _read(self, line: Line) -> None:
         for output in self._program.outputs_in(line.value):
             if isinstance(output, Command):
-                self.commands.append(output.text)
-                # The checkpoint's value lists a command only when it has finished. This ignores the logging level.
-                record = logging.LogRecord(LOGGER, logging.INFO, "", 0, output.text, None, None)
-                call = self._ctx._attempt.branch().level.call
-                self._ctx._attempt.lines.add(record, call.name if call else None)
+                self._note_command(output)
+            elif isinstance(output, CommandEnded):
+                self._running_commands.discard(output.id)
             elif isinstance(output, Reply):
                 self._reply = output.text
             else:
                 self._failure = output.text
+
+    def _note_command(self, command: Command) -> None:
+        self.commands.append(command.text)
+        if command.id:
+            self._running_commands.add(command.id)
+        # A checkpoint lists a command only when it has finished. The log line does not depend on the logging level.
+        record = logging.LogRecord(LOGGER, logging.INFO, "", 0, command.text, None, None)
+        call = self._ctx._attempt.branch().level.call
+        self._ctx._attempt.lines.add(record, call.name if call else None)
 
     def _finish(self, ending: Exit) -> None:
         if ending.code or self._failure:

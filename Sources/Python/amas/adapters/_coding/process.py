@@ -49,7 +49,7 @@ class Process:
             source.seek(0)
             # Neither a signal to the worker's group nor the cleanup of the directory may stop the supervisor first.
             self._supervisor: subprocess.Popen[bytes] = subprocess.Popen(
-                [sys.executable, "-I", "-S", SUPERVISOR, directory, str(source.fileno()), *command],
+                [sys.executable, "-I", "-S", SUPERVISOR],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=errors,
@@ -58,6 +58,9 @@ class Process:
                 cwd="/",
                 start_new_session=True,
             )
+            assert self._supervisor.stdin
+            self._supervisor.stdin.write(json.dumps([command, str(directory), source.fileno()]).encode() + b"\n")
+            self._supervisor.stdin.flush()
             cleanup.pop_all()
         with Inside(None):
             threading.Thread(target=self._read, args=(errors, report), name="amas-program", daemon=True).start()

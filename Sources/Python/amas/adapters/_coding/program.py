@@ -11,7 +11,7 @@ PROMPT: str = "(prompt)"
 
 
 class Purpose(Enum):
-    # The next turn of the session. No tool call is running.
+    # The next turn of the session, which follows the results of all tool calls.
     TURN = auto()
     COMPACTION = auto()
     # A title, a token count, a sub-agent or a program that a command has started.
@@ -35,6 +35,13 @@ class Launch:
 @dataclass(frozen=True)
 class Command:
     text: str
+    # Set if the command may outlast its tool call. `CommandEnded` then follows.
+    id: str | None = None
+
+
+@dataclass(frozen=True)
+class CommandEnded:
+    id: str
 
 
 @dataclass(frozen=True)
@@ -47,7 +54,7 @@ class Failure:
     text: str
 
 
-Output = Command | Reply | Failure
+Output = Command | CommandEnded | Reply | Failure
 
 
 class Program(Protocol):

@@ -1,4 +1,4 @@
-"""The model API of one process. It holds the requests for the session's turns, and forwards the others at once.
+"""The model API of one process. It holds the requests for turns and compactions, and forwards the others at once.
 
 The program gets a random key for it, so the lease is in no environment, settings file or transcript.
 """
@@ -34,7 +34,8 @@ class Order(Enum):
 
 
 @dataclass(eq=False)
-class TurnRequest:
+class HeldRequest:
+    purpose: Purpose
     session: str
     body: bytes
     # Bytes are the response for the program. It gets none before the response is stored, because it acts on parts.
@@ -43,20 +44,15 @@ class TurnRequest:
 
 @dataclass(frozen=True)
 class Text:
-    request: TurnRequest
+    request: HeldRequest
     text: str
 
 
 @dataclass(frozen=True)
 class Response:
-    request: TurnRequest
+    request: HeldRequest
     # None if the stream has broken off.
     body: bytes | None
-
-
-@dataclass(frozen=True)
-class Compacted:
-    pass
 
 
 @dataclass(frozen=True)
@@ -64,7 +60,7 @@ class BudgetSpent:
     message: str
 
 
-ModelEvent = TurnRequest | Text | Response | Compacted | BudgetSpent
+ModelEvent = HeldRequest | Text | Response | BudgetSpent
 
 
 class Relay(socketserver.ThreadingTCPServer):
@@ -149,13 +145,13 @@ class _Handler(BaseHTTPRequestHandler):
             self.send_error(http.HTTPStatus.BAD_REQUEST, f"the body must have a length of at most {BODY_BYTES} bytes")
         elif len(body := self.rfile.read(length)) == length:
             purpose, session = relay.program.classify(urlsplit(self.path).path, headers)
-            if relay.is_own_turn(purpose, session):
-                self._hold(TurnRequest(session, body), headers)
-                return
-            if purpose is Purpose.COMPACTION:
-                relay.report(Compacted())
-            with relay.forwarding(self.command, self.path, headers, body) as response:
-                self._pass_on(response)
+            request = HeldRequest(purpose, session, body)
+            with relay.until_closed(lambda: request.orders.put(Order.DROP)):
+                if relay.is_own_turn(purpose, session):
+                    self._serve_turn(request, headers)
+                elif purpose is not Purpose.COMPACTION or self._hold(request) is Order.FORWARD:
+                    with relay.forwarding(self.command, self.path, headers, body) as response:
+                        self._pass_on(response)
 
     def do_GET(self) -> None:
         self.do_POST()
@@ -163,18 +159,20 @@ class _Handler(BaseHTTPRequestHandler):
     def log_message(self, format: str, *args: object) -> None:
         pass
 
-    def _hold(self, request: TurnRequest, headers: dict[str, str]) -> None:
-        with self.server.until_closed(lambda: request.orders.put(Order.DROP)):
-            self.server.report(request)
-            order = request.orders.get()
-            if order is not Order.FORWARD:
-                self._begin_stream()
-            elif self._call_model(request, headers):
-                order = self._next_order(request)
-            if isinstance(order, bytes):
-                self.wfile.write(order)
+    def _hold(self, request: HeldRequest) -> Order | bytes:
+        self.server.report(request)
+        return request.orders.get()
 
-    def _call_model(self, request: TurnRequest, headers: dict[str, str]) -> bool:
+    def _serve_turn(self, request: HeldRequest, headers: dict[str, str]) -> None:
+        order = self._hold(request)
+        if isinstance(order, bytes):
+            self._begin_stream()
+        elif order is Order.FORWARD and self._call_model(request, headers):
+            order = self._next_order(request)
+        if isinstance(order, bytes):
+            self.wfile.write(order)
+
+    def _call_model(self, request: HeldRequest, headers: dict[str, str]) -> bool:
         """Returns false if the program has got an error, to which it may react with a retry or a compaction."""
         relay = self.server
         lines = []
@@ -199,7 +197,7 @@ class _Handler(BaseHTTPRequestHandler):
         relay.report(Response(request, b"".join(lines) if is_complete else None))
         return True
 
-    def _next_order(self, request: TurnRequest) -> Order | bytes:
+    def _next_order(self, request: HeldRequest) -> Order | bytes:
         while True:
             try:
                 return request.orders.get(timeout=KEEP_ALIVE_SECONDS)

@@ -2,11 +2,13 @@
 
 The kernel closes that pipe even if the worker is killed. This script runs without the package.
 
-usage: supervisor.py DIRECTORY INPUT_DESCRIPTOR PROGRAM [ARGUMENT...]
+The first line of the input has the arguments of `main` as a JSON array. On the command line, the directory's path would
+get this script killed together with the program, before it has stopped the others.
 """
 
 import contextlib
 import ctypes
+import json
 import os
 import signal
 import subprocess
@@ -18,11 +20,11 @@ PR_SET_CHILD_SUBREAPER: int = 36
 SIGNAL_EXIT_BASE: int = 128
 
 
-def main(directory: str, descriptor: str, *command: str) -> int:
+def main(command: list[str], directory: str, input_descriptor: int) -> int:
     if sys.platform == "linux":
         # Orphans become children of this process, also those that have left the program's session.
         ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (1, 0, 0, 0)))
-    program = subprocess.Popen(command, stdin=int(descriptor), cwd=directory, start_new_session=True)
+    program = subprocess.Popen(command, stdin=input_descriptor, cwd=directory, start_new_session=True)
     threading.Thread(target=_kill_when_input_closes, args=(program.pid,), daemon=True).start()
     while (ended := os.wait())[0] != program.pid:
         pass
@@ -57,4 +59,4 @@ def _children() -> list[int]:
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(main(*json.loads(sys.stdin.buffer.readline())))
