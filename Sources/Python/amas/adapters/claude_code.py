@@ -9,7 +9,7 @@ from typing import Any
 from ..context import Context
 from ._coding import run as _coding
 from ._coding.driver import Options
-from ._coding.program import PROMPT, Command, Failure, Launch, Output, Purpose, Reply
+from ._coding.program import LONGEST_RESPONSE_MILLISECONDS, PROMPT, Command, Failure, Launch, Output, Purpose, Reply
 
 __all__ = ["run"]
 
@@ -27,6 +27,7 @@ _SWITCHES: tuple[str, ...] = (
     # Each request then states its purpose.
     "CLAUDE_CODE_GATEWAY_HINT_HEADERS",
 )
+_TIMEOUTS: tuple[str, ...] = ("API_TIMEOUT_MS", "CLAUDE_STREAM_IDLE_TIMEOUT_MS")
 _PURPOSES: dict[str, Purpose] = {"main": Purpose.TURN, "compaction": Purpose.COMPACTION}
 
 
@@ -63,6 +64,7 @@ class _ClaudeCode:
 
     def prepare(self, launch: Launch) -> tuple[list[str], dict[str, str]]:
         fixed = dict.fromkeys(_SWITCHES, "1") | {"ANTHROPIC_BASE_URL": launch.url}
+        fixed |= dict.fromkeys(_TIMEOUTS, str(LONGEST_RESPONSE_MILLISECONDS))
         arguments = [
             *("--print", "--verbose", "--output-format", "stream-json", "--model", launch.model),
             *("--permission-mode", "acceptEdits", "--allowedTools", "Bash,Edit,NotebookEdit,Read,Skill,Write"),

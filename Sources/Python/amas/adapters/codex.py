@@ -9,13 +9,21 @@ from ..context import Context
 from ._coding import run as _coding
 from ._coding.driver import Options
 from ._coding.process import json_object
-from ._coding.program import PROMPT, Command, CommandEnded, Failure, Launch, Output, Purpose, Reply
+from ._coding.program import (
+    LONGEST_RESPONSE_MILLISECONDS,
+    PROMPT,
+    Command,
+    CommandEnded,
+    Failure,
+    Launch,
+    Output,
+    Purpose,
+    Reply,
+)
 
 __all__ = ["run"]
 
 _KEY_VARIABLE: str = "CODEX_GATEWAY_KEY"
-# Codex does not count a keep-alive as activity, and gets a response only when it is complete.
-_LONGEST_RESPONSE_MILLISECONDS: int = 24 * 3_600_000
 _SETTINGS: tuple[str, ...] = (
     "analytics.enabled=false",
     "check_for_update_on_startup=false",
@@ -33,7 +41,7 @@ _SETTINGS: tuple[str, ...] = (
     'model_providers.amas.name="AMAS"',
     'model_providers.amas.wire_api="responses"',
     f'model_providers.amas.env_key="{_KEY_VARIABLE}"',
-    f"model_providers.amas.stream_idle_timeout_ms={_LONGEST_RESPONSE_MILLISECONDS}",
+    f"model_providers.amas.stream_idle_timeout_ms={LONGEST_RESPONSE_MILLISECONDS}",
 )
 _PURPOSES: dict[str, Purpose] = {"turn": Purpose.TURN, "compaction": Purpose.COMPACTION}
 

@@ -8,6 +8,8 @@ from typing import Any, Protocol
 
 # Stands for a user's message among the IDs of the tool results that a transcript has.
 PROMPT: str = "(prompt)"
+# For the programs' timeouts. They get a response only when it is complete, and the gateway has its own timeouts.
+LONGEST_RESPONSE_MILLISECONDS: int = 24 * 3_600_000
 
 
 class Purpose(Enum):
