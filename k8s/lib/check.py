@@ -111,8 +111,8 @@ def check_stores(rendered):
     print("✓ the components redis and neo4j connect voters and gateways to their store")
 
 
-def example_workers(namespace):
-    objects = list(yaml.safe_load_all((FOLDER / "examples/workers.yaml").read_text()))
+def example_workers(file, namespace):
+    objects = list(yaml.safe_load_all((FOLDER / "examples" / file).read_text()))
     for each in objects:
         each["metadata"]["namespace"] = namespace
     return objects
@@ -124,7 +124,8 @@ def main():
     if RULES_FILE.read_text() != prometheus_rule():
         sys.exit("error: the rules of observability/prometheus have changed; run: k8s/check --write")
     rendered = variants()
-    rendered["prod with workers"] = rendered["prod"] + example_workers("amas")
+    rendered["prod with workers"] = rendered["prod"] + example_workers("workers.yaml", "amas")
+    rendered["prod with a coding agent"] = rendered["prod"] + example_workers("coding-agent.yaml", "amas")
     for name, objects in rendered.items():
         if found := list(problems(objects)):
             sys.exit("\n  ".join([f"error: {name}:"] + found))

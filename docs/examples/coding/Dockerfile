@@ -1,0 +1,24 @@
+# From the top of the project:
+#   docker build -f docs/examples/coding/Dockerfile --target coder -t coder:v1 .
+#   docker build -f docs/examples/coding/Dockerfile --target publisher -t publisher:v1 .
+
+FROM docker.io/library/python:3.13-slim-bookworm AS base
+RUN apt-get update && apt-get install -y --no-install-recommends git tini && rm -rf /var/lib/apt/lists/*
+COPY Sources/Python /tmp/amas
+RUN pip install --no-cache-dir /tmp/amas && rm -r /tmp/amas && useradd --uid 10001 --home-dir /tmp worker
+WORKDIR /app
+ENTRYPOINT ["tini", "--"]
+
+FROM base AS publisher
+COPY docs/examples/coding/publisher.py ./
+USER 10001:10001
+CMD ["python", "publisher.py"]
+
+FROM base AS coder
+# The package contains Claude Code. Also install here what the tests of your repositories need.
+RUN pip install --no-cache-dir --no-deps --target /opt/claude claude-agent-sdk==0.2.205 && \
+    ln -s /opt/claude/claude_agent_sdk/_bundled/claude /usr/local/bin/claude
+COPY docs/examples/coding/coder.py ./
+ENV AMAS_DIRECTORY_ROOT=/tmp/directories
+USER 10001:10001
+CMD ["python", "coder.py"]
