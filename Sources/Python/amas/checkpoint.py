@@ -129,8 +129,6 @@ class FrameworkCheckpoint(Checkpoint):
 
     recorded_as: RecordedAs = AS_CALLED
     tool_call_id: str | None = None
-    # True if a new run of the function starts from its last snapshot, and repeats none of the changes before it.
-    continues_directory: bool = False
 
 
 class Settled(NamedTuple):

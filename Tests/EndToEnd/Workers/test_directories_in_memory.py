@@ -16,7 +16,6 @@ import pytest
 from amas._checkpoints.directory import disk, location, working_copy
 from amas._checkpoints.directory.options import Exclusions
 from amas._checkpoints.directory.trees import MOST_PACKS
-from amas.checkpoint import FrameworkCheckpoint
 from amas.testing import Environment
 from amas.testing._task import MemoryTask
 from harness import eventually
@@ -432,24 +431,15 @@ def test_only_abandoned_directories_are_removed_from_the_root(env, root):
     eventually(lambda: os.listdir(root) == ["foreign"], "the sweep", TIMEOUT, interval=0.01)
 
 
-def test_an_adapter_takes_snapshots_from_another_thread_and_continues_on_the_last(env):
+def test_an_adapter_s_home_is_stored_without_what_it_excludes(env):
     def program(ctx):
-        directory = ctx._attempt.directory
-        call = ctx._attempt.branch().level.call
-        session = directory.home / "session"
-        for command in range(int(session.read_text()) if session.exists() else 0, 3):
-            append(ctx, str(command))
-            if (command, ctx.attempt) == (1, 1):
-                env._cluster.expire(ctx._lease.token)
-            session.write_text(str(command + 1))
-            (directory.home / "key.lock").write_text(ctx._lease.token)
-            with ThreadPoolExecutor(1) as pool:
-                pool.submit(directory.save, call).result()
+        append(ctx, "0")
+        for name in "session", "key.lock":
+            (ctx._attempt.directory.home / name).write_text(name)
 
     def agent(ctx):
         ctx._attempt.directory.exclude_from_home("*.lock")
-        ctx.step(FrameworkCheckpoint("program", continues_directory=True), program, ctx)
+        ctx.step("program", program, ctx)
 
-    run = submit(env, agent)
-    assert (run.status, run.attempts, run.directory()) == ("completed", 2, {"log": b"012"})
-    assert list(map(members_of, packs_of(env))) == [["files/log", "home/session"]] * 3
+    assert submit(env, agent).directory() == {"log": b"0"}
+    assert list(map(members_of, packs_of(env))) == [["files/log", "home/session"]]

@@ -14,7 +14,6 @@ from ..._replay.history import DIRECTORY_PREFIX, History
 from ..._replay.tree import Call
 from ..._transport.lease import Lease
 from ..._values.encoding import encode
-from ...checkpoint import FrameworkCheckpoint
 from ...errors import Error, NonRetryableError
 from .commits import Commits, Kind, is_clock
 from .location import Location
@@ -87,8 +86,6 @@ class DurableDirectory:
                 self._refuse_race(f"checkpoint {call.name!r} is inside a race; give it read_only=True")
             is_writer = not self.lease.is_backtest and (is_effect or self._commits.has_changes_inside(call.name))
             frame = self._frames[call] = Frame(call, is_writer)
-            if _continues(call):
-                frame.advance()
             return frame
 
     def request(self, frame: Frame) -> Future[None] | None:
@@ -153,13 +150,6 @@ class DurableDirectory:
             frame.advance(commit.position if commit else math.inf)
             frame.open_calls -= 1
             return not (frame.open_calls or frame.has_ended or self.lease.ended.is_set())
-
-    def save(self, call: Call) -> None:
-        """Blocks. Any thread may store the changes of a running function with `continues_directory`."""
-        with Inside(call.level.root if call.level else call.branch), self._working():
-            frame = self._frames.get(call)
-            if frame and frame is self._turn.writer and not frame.has_ended:
-                self._store_changes(frame, {})
 
     def end(self, call: Call, has_returned: bool) -> Frame | None:
         """The function has ended. Returns its frame if the turn is needed to store the outcome."""
@@ -336,16 +326,14 @@ class DurableDirectory:
             frame.advance(stored.position)
         if not has_turn:
             return
-        if (stored or is_replay) and not _continues(frame.call):
+        if stored or is_replay:
             # The function has repeated changes that are already stored.
             self._copy.snapshot = None
             self._publish()
         else:
             self._store_changes(frame, {"call": call.name}, lambda: before_storing(call))
 
-    def _store_changes(
-        self, frame: Frame, details: dict[str, Any], before_storing: Callable[[], None] = lambda: None
-    ) -> None:
+    def _store_changes(self, frame: Frame, details: dict[str, Any], before_storing: Callable[[], None]) -> None:
         with self.lease.lock:
             replaced = [commit.name for commit in self._commits.replaceable(frame.call.name, frame.passed)]
         if self._capture(frame) != self._head or replaced:
@@ -391,10 +379,6 @@ class DurableDirectory:
 
     def _refuse_race(self, problem: str) -> NoReturn:
         self._attempt.suspend(NonRetryableError(f"ctx.directory cannot roll back the loser of a race, and {problem}"))
-
-
-def _continues(call: Call) -> bool:
-    return isinstance(call.options, FrameworkCheckpoint) and call.options.continues_directory
 
 
 def _visible(paths: list[str]) -> list[str]:
