@@ -1,5 +1,6 @@
 export * from "./client/index.ts";
 export { Client } from "./client/node-client.ts";
+export type { DirectoryOptions } from "./directory/options.ts";
 export { Cancelled, Interrupted, NonRetryableError, OutcomeUnknown, Rejected, RetryLater } from "./errors.ts";
 export type { BranchOptions } from "./replay/branches.ts";
 export type { Key } from "./replay/names.ts";

@@ -7,8 +7,8 @@ import type { ErrorClasses } from "../values/error-classes.ts";
 import { digest } from "../values/text.ts";
 import { AttemptFiles } from "./attempt-files.ts";
 import { CaughtErrors } from "./caught-errors.ts";
-import { History } from "./history.ts";
-import type { Operation } from "./operation.ts";
+import { type Entry, History } from "./history.ts";
+import type { Content, Operation } from "./operation.ts";
 import { Readiness } from "./readiness.ts";
 import type { Slots } from "./slots.ts";
 import { StoredPath } from "./stored-path.ts";
@@ -39,6 +39,41 @@ export interface Host {
   warn(message: string): void;
   /** Only a test with `explicit` has it. It gets what the agent does, and what to write instead. */
   onInference?: (attempt: Attempt, finding: string, remedy: string) => void;
+  /** Only a test has it, in place of `AMAS_DIRECTORY_ROOT`. */
+  testDirectoryRoot?: string;
+}
+
+/** What a checkpoint's function does with the directory. The contestants of a race may only read it. */
+export type DirectoryUse = "read" | "write" | "race";
+
+/** The use of the directory by one checkpoint. A method never returns if the checkpoint may not go on. */
+export interface DirectoryAccess {
+  /** Before each try: waits for the turn, and restores the files. */
+  begin(): Promise<void>;
+  /** After a try that another one follows: takes back its changes, and passes the turn on. */
+  discard(): Promise<void>;
+  /** After the last try: adds the snapshot to a value, or takes back the changes of an error. */
+  end(content: Content): Promise<void>;
+  /** Passes the turn on, once the content is stored. */
+  release(content?: Content): Promise<void>;
+}
+
+/** Where `ctx.directory` takes part in an attempt. */
+export interface DirectoryHooks {
+  readonly path: string;
+  /** The packs of the last snapshot, if the step has stored one. */
+  readonly newSnapshot: readonly string[] | undefined;
+  accessFor(call: Call, use: DirectoryUse): DirectoryAccess;
+  /** Returns when the call's function may get an inner outcome. Only a replayed outcome has an entry. */
+  resume(call: Call, outcome?: Entry): Promise<void>;
+  /** Gets the turn for the function around a wait. Taking the outcome holds back the writes of the turn's holder. */
+  beforeTaking(wait: Call): Promise<void>;
+  /** In a backtest: takes each record whose outcome the run gets. */
+  noteRecord(entry: Entry): void;
+  /** In a test: fails the attempt if the agent has changed the directory outside of checkpoints. */
+  checkUnchanged(): Promise<void>;
+  /** Removes the files after the end of the lease. */
+  close(): Promise<void>;
 }
 
 /** Where a backtest takes part in an attempt. */
@@ -76,6 +111,7 @@ export class Attempt {
   agentCode = "";
   top?: Level;
   backtest?: BacktestHooks;
+  directory?: DirectoryHooks;
   ending?: Ending;
   callCount = 0;
   /** The running requests that are no calls, such as those for a model. */
@@ -103,7 +139,9 @@ export class Attempt {
 
   openLevel(call?: Call): Level {
     const stored = this.backtest ? [] : this.history.callsOf(call ? `${call.name}/` : "");
+    const { directory } = this;
     return new Level(call, new StoredPath(stored), {
+      beforeDelivery: directory && call && (async (entry) => call.inner && directory.resume(call, entry)),
       version: this.version,
       isOpen: () => !this.ending,
       isBusy: () => this.requests > 0,
@@ -183,7 +221,7 @@ export class Attempt {
   #suspendIfIdle(since: number): void {
     if (!this.hasCall(({ state }) => state === "parked")) return;
     const parked = [...this.calls].filter((call) => call.state === "parked");
-    if (parked.length === 0 || this.requests > 0 || this.hasCall((call) => call.state === "held" || call.isRunning)) {
+    if (parked.length === 0 || this.requests > 0 || this.hasCall((call) => call.isBusy)) {
       this.watchForIdleness(this.lease.elapsed, REVIEW_MILLISECONDS);
       return;
     }

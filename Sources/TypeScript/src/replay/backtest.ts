@@ -243,6 +243,7 @@ export class Backtest implements BacktestHooks {
       this.#ran.push(counterpart.name);
     }
     call.state = "active";
+    if (this.#attempt.directory) await step.beginAccess(call);
     const content = await step.callWithRetries(call).finally(() => {
       call.state = "held";
     });
@@ -263,6 +264,7 @@ export class Backtest implements BacktestHooks {
     const { level } = call.branch;
     const delivery = deliveryOf(this.#attempt, call, operation, content, call.name);
     this.#order.add(level, entry, () => {
+      if (entry) this.#attempt.directory?.noteRecord(entry);
       delivery?.();
       if (level.call) return;
       this.#outermost.push(origin);

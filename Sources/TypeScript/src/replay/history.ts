@@ -47,6 +47,12 @@ export interface Notes {
   givenUpDepth?: number;
   /** Data that belongs to no call. */
   isRecord?: boolean;
+  /** With a snapshot of the directory: the digest of the snapshot that it builds on. */
+  previousSnapshot?: string;
+  /** The functions around the call had no unsaved changes to the directory, so a sibling could take the turn. */
+  hadCleanDirectory?: boolean;
+  /** A record whose snapshot takes back the changes inside a function that has thrown, or brings them back. */
+  correction?: "undo" | "redo";
 }
 
 export interface Entry extends Checkpoint {
@@ -88,6 +94,18 @@ export class History {
     this.#levels.set(prefix, (this.#levels.get(prefix) ?? new Map()).set(entry.name, entry));
     this.#lastSequence = Math.max(this.#lastSequence, entry.sequence);
     this.size++;
+  }
+
+  /** Returns a sequence number that follows all entries so far, and precedes all later ones. */
+  takeSequence(): number {
+    return ++this.#lastSequence;
+  }
+
+  /** The entries of a level and of all levels inside it, in the order in which they were stored. */
+  inside(prefix: string): Entry[] {
+    return [...this.#levels]
+      .flatMap(([level, entries]) => (level.startsWith(prefix) ? [...entries.values()] : []))
+      .sort((first, second) => first.sequence - second.sequence);
   }
 
   get(name: string): Entry | undefined {

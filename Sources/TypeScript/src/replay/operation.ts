@@ -4,7 +4,7 @@ import type { Entry } from "./history.ts";
 import type { Key } from "./names.ts";
 import type { Call, Outcome } from "./tree.ts";
 
-export type Content = Pick<Entry, "value" | "error" | "notes" | "once">;
+export type Content = Pick<Entry, "value" | "error" | "notes" | "once" | "directory">;
 
 /** A kind of call. */
 export interface Operation {

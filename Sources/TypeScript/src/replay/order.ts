@@ -26,6 +26,8 @@ export interface Surroundings {
   /** Whether the agent waits for the cluster outside of checkpoints, as in a model call. */
   isBusy(): boolean;
   fail(error: unknown): void;
+  /** Returns when the level's code may continue. A replayed outcome has its entry. */
+  beforeDelivery?: (entry: Entry | undefined) => Promise<void>;
 }
 
 export class Order {
@@ -51,7 +53,7 @@ export class Order {
   /** `load` gives the entry's outcome, unless it is pending. */
   reach(entry: Entry, load?: () => Promise<Delivery>): void {
     if (load && this.path.ahead.has(entry)) this.#reached.set(entry, { load, time: performance.now() });
-    else if (load) void this.#deliver(load());
+    else if (load) void this.#deliver(load(), entry);
     this.path.reach(entry);
     this.#wake?.();
   }
@@ -76,12 +78,13 @@ export class Order {
     return this.#deliver(written);
   }
 
-  #deliver(outcome: Promise<Delivery>): Promise<unknown> {
+  #deliver(outcome: Promise<Delivery>, entry?: Entry): Promise<unknown> {
     const ready = outcome.catch(this.#surroundings.fail);
     this.#delivered = this.#delivered
       .then(async () => {
         const delivery = await ready;
         await new Promise(setImmediate);
+        if (delivery && this.#surroundings.beforeDelivery) await this.#surroundings.beforeDelivery(entry);
         if (delivery) delivery();
       })
       .catch(this.#surroundings.fail);
@@ -98,7 +101,7 @@ export class Order {
       this.#reached.delete(entry);
       if (reached) {
         await this.#holdBack(entry, reached.time);
-        await this.#deliver(reached.load());
+        await this.#deliver(reached.load(), entry);
       }
       this.timedCalls.notePassed(entry);
     }

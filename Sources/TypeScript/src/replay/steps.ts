@@ -7,7 +7,7 @@ import { type Json, parse, RawJson, stringify } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
 import { clean, digest, digestOfValue, uuidOf } from "../values/text.ts";
 import { fromTyped, toTyped } from "../values/typed.ts";
-import type { Attempt } from "./attempt.ts";
+import type { Attempt, DirectoryAccess } from "./attempt.ts";
 import { awaitUnawaited, type Body, type BranchOptions, runBody } from "./branches.ts";
 import * as calls from "./calls.ts";
 import type { Notes } from "./history.ts";
@@ -58,7 +58,11 @@ export const TOOL_CALL = Symbol("tool call");
 /** The same, for what a backtest needs. */
 export const RECORDED_AS = Symbol("recorded as");
 
+/** The same, for the checkpoint of `ctx.race`. */
+export const IS_RACE = Symbol("is race");
+
 export interface ToolStepOptions extends StepOptions {
+  [IS_RACE]?: boolean;
   [TOOL_CALL]?: { id: string | undefined };
   [RECORDED_AS]?: {
     /** The user's function, if the checkpoint's own only wraps it. */
@@ -91,6 +95,7 @@ export class Step implements Operation {
   readonly #body: Body;
   readonly options: ToolStepOptions;
   readonly functionText: string;
+  #directory: DirectoryAccess | undefined;
 
   constructor(attempt: Attempt, label: string, body: Body, options: ToolStepOptions, source: string) {
     if (options.once !== undefined) checkOnce(attempt, label, options);
@@ -150,6 +155,8 @@ export class Step implements Operation {
   async #start(call: Call): Promise<Content | undefined> {
     const attempt = this.#attempt;
     const { lease } = attempt;
+    // The wait for the turn comes first, because a function with `once` counts as started when its name is reserved.
+    if (attempt.directory) await this.beginAccess(call);
     // A function that may have had its effect runs again, so that the agent learns what it must undo.
     const isInDoubt = call.entry && !call.entry.notes.hadNoEffect && !call.isOnce;
     const isCancelled = (): boolean => lease.isCancelling && !call.isCompensating && !isInDoubt;
@@ -160,6 +167,15 @@ export class Step implements Operation {
     if (call.branch.hasLost) return void calls.drop(attempt, call);
     if (isCancelled()) return { error: calls.describeError(attempt, new Cancelled()), notes: call.notes };
     return this.callWithRetries(call);
+  }
+
+  /** Waits until the function may use `ctx.directory`. */
+  async beginAccess(call: Call): Promise<void> {
+    const { readOnly, [IS_RACE]: isRace, [RECORDED_AS]: recordedAs } = this.options;
+    if (recordedAs?.isClock) return;
+    const use = readOnly ? "read" : "write";
+    this.#directory = this.#attempt.directory?.accessFor(call, isRace ? "race" : use);
+    await this.#directory?.begin();
   }
 
   async #reserve(call: Call): Promise<void> {
@@ -202,6 +218,7 @@ export class Step implements Operation {
       if (!("error" in outcome && tries < attempts && isTransient(outcome.error) && (on?.(outcome.error) ?? true))) {
         return this.#contentOf(call, level, outcome);
       }
+      if (this.#directory) await this.#directory.discard();
       attempt.caught.take(level.root);
       const retryAt = attempt.lease.elapsed + Math.min(backoffSeconds * 2 ** (tries - 1), maxBackoffSeconds);
       // The next try would repeat the inner checkpoints that still run.
@@ -211,6 +228,7 @@ export class Step implements Operation {
       }
       if (attempt.ending) return undefined;
       attempt.stream.discard(level.part);
+      if (this.#directory) await this.#directory.begin();
     }
   }
 
@@ -245,6 +263,7 @@ export class Step implements Operation {
       content.value = toTyped(outcome.value ?? null, `the value of the checkpoint "${call.name}"`);
       if (outcome.value === undefined) notes.isVoid = true;
     }
+    if (this.#directory) await this.#directory.end(content);
     if (call.awaitable.givenUpError) notes.givenUpDepth = givenUpDepth(call);
     if (level.root.message !== notes.message) notes.lastMessage = level.root.message;
     if (attempt.backtest) {
@@ -288,8 +307,10 @@ export class Step implements Operation {
     };
     if (!content.error || !level.isRetried || call.isOnce) {
       await calls.store(attempt, call.name, content, fields);
+      if (this.#directory) await this.#directory.release(content);
       return calls.stored(attempt, call, this, content);
     }
+    if (this.#directory) await this.#directory.release();
     // The next try of the enclosing checkpoint calls this function again, unless the level goes on from the error.
     level.deferred.push(async () => {
       await calls.store(attempt, call.name, content, fields);

@@ -265,6 +265,8 @@ export class Call {
   readonly awaitable: Awaitable;
   /** When a delay ends, in the seconds of the lease. Any other call may end at once. */
   dueAt = 0;
+  /** True while its function cannot start or continue, because one that only waits keeps the turn at `ctx.directory`. */
+  isBehindTurn = false;
 
   constructor(awaitable: Awaitable, use: Use, notes: Notes) {
     const { owner: branch, origin } = awaitable;
@@ -290,6 +292,16 @@ export class Call {
 
   /** Whether its function works, or its outcome is being stored. */
   get isRunning(): boolean {
-    return this.state === "active" && !this.inner?.root.isBlocked;
+    return this.state === "active" && !this.inner?.root.isBlocked && !this.isStalled;
+  }
+
+  /** Whether it runs, or is about to be replayed or run. */
+  get isBusy(): boolean {
+    return this.state === "held" ? !this.isStalled : this.isRunning;
+  }
+
+  /** Whether it or a checkpoint around it is behind the turn. */
+  get isStalled(): boolean {
+    return this.isBehindTurn || (this.branch.level.call?.isStalled ?? false);
   }
 }

@@ -120,6 +120,7 @@ export class Wait implements Operation {
         call.state = "active";
         await attempt.host.slots.acquire(attempt);
         await attempt.readiness.awaitEarlier(call);
+        if (attempt.directory) await attempt.directory.beforeTaking(call);
         await this.#inTurn(call.branch.level, () => this.#take(call));
         if (!this.#isWanted(call)) return;
         if (!this.#isRegistered) await this.#write(call, "wait", { take: false });

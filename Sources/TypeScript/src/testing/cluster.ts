@@ -62,6 +62,7 @@ export class MemoryCluster {
   claim(task: MemoryTask, version: string | undefined): Json {
     this.move(task, "running");
     task.claims++;
+    task.basePacks = task.conversation?.packs ?? [];
     task.lease = randomUUID();
     task.stream.discardUnfinished((name) => task.isStored(name));
     task.unusedResponses = [...task.modelResponses];

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { Json } from "../values/json.ts";
 import type { MemoryTask } from "./task.ts";
 
@@ -13,6 +14,9 @@ export class MemoryConversation {
   turns: MemoryTask[] = [];
   state: Json = null;
   history: Json[] = [];
+  /** The snapshot of its directory. */
+  packs: string[] = [];
+  readonly #directoryKey = `conversation-${randomUUID()}`;
 
   constructor(agent: string, key: string) {
     this.agent = agent;
@@ -38,6 +42,7 @@ export class MemoryConversation {
     const memory = {
       state: this.state,
       history_length: this.history.length,
+      directory: { key: this.#directoryKey, packs: this.packs },
       unfinished_turns: exported?.unfinished_turns ?? unfinished,
     };
     return {
@@ -53,7 +58,8 @@ export class MemoryConversation {
     return { items: this.history.slice(first, first + Math.min(limit, PAGE_ITEMS)), start: first, length };
   }
 
-  commit({ state = this.state, append = [], replace }: Json = {}): void {
+  commit({ state = this.state, append = [], replace, directory = this.packs }: Json = {}): void {
+    this.packs = directory;
     this.state = state;
     this.history = replace ? append : [...this.history, ...append];
   }

@@ -146,7 +146,7 @@ export class Driver {
 }
 
 function isWorking(attempt: Attempt): boolean {
-  const hasActiveCall = attempt.hasCall((call) => call.state === "held" || call.isRunning);
+  const hasActiveCall = attempt.hasCall((call) => call.isBusy);
   return hasActiveCall || attempt.requests > 0 || !attempt.top?.root.isBlocked;
 }
 

@@ -1,7 +1,10 @@
 import { readFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { SubmitOptions } from "../client/client.ts";
 import type { TurnOptions } from "../client/conversation.ts";
 import { conversationPath } from "../client/requests.ts";
+import { directorySettings } from "../directory/options.ts";
 import { APIError } from "../errors.ts";
 import {
   checkFiles,
@@ -19,6 +22,7 @@ import type { Agent, AgentOptions } from "../worker/definitions.ts";
 import { checkOptions } from "../worker/operations.ts";
 import { Worker } from "../worker/worker.ts";
 import { MemoryConversation } from "./conversation.ts";
+import { type DirectoryFiles, filesOfSnapshot } from "./directory.ts";
 import { Driver, type EnvironmentOptions, ReplayError } from "./driver.ts";
 import { readStep, restore } from "./export.ts";
 import { Run } from "./run.ts";
@@ -53,6 +57,7 @@ export class Environment {
       version: options.version ?? all.find((each) => each.version)?.version,
       idleSeconds: options.interrupt === "end" ? Infinity : 0,
       isQuiet: true,
+      testDirectoryRoot: join(tmpdir(), `amas-test-directories-${process.getuid?.()}`),
     };
     this.#driver = new Driver(settings, options);
     this.#start = this.#driver.cluster.now;
@@ -66,8 +71,11 @@ export class Environment {
   /** Registers or replaces an agent, also a built-in one that children use. A replaced one keeps its other options. */
   add<Parameters = Json>(id: string, run: Action<unknown, Parameters>, options: AgentOptions = {}): this {
     if (typeof run !== "function") throw new TypeError("add an agent as env.add(id, function, options)");
-    const definition = { ...this.#agents.get(id)?.definition, ...snakeCased(options), agent_id: id };
-    this.#agents.set(id, { run, definition });
+    const { directory: given, ...fields } = options;
+    const replaced = this.#agents.get(id);
+    const definition = { ...replaced?.definition, ...snakeCased(fields), agent_id: id };
+    const directory = given === undefined ? replaced?.directory : directorySettings(given);
+    this.#agents.set(id, { run, definition, directory });
     return this;
   }
 
@@ -187,10 +195,15 @@ export class Conversation {
     return last > 0 ? files.decode(await restoreItems(this.#stored.history.slice(-last), files.source)) : [];
   }
 
+  /** The regular files that the completed turns have left in `ctx.directory`. */
+  directory(): Promise<DirectoryFiles> {
+    return filesOfSnapshot(this.#driver.cluster.files, this.#stored.packs);
+  }
+
   async delete(): Promise<void> {
     const { cluster } = this.#driver;
     this.#stored.turns = [];
-    this.#stored.commit({ state: null, replace: true });
+    this.#stored.commit({ state: null, replace: true, directory: [] });
     cluster.files.erase(this.#stored);
     const unfinished = cluster.tasks.filter(
       (task) => task.root.conversation === this.#stored && !task.finishedSequence,

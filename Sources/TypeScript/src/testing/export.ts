@@ -25,7 +25,7 @@ export function restore(cluster: MemoryCluster, step: Json): MemoryTask {
   const { job } = step;
   const start = step.conversation?.start;
   const conversation = start && new MemoryConversation(job.agent, start.key);
-  conversation?.commit({ state: start.state, append: step.conversation.history });
+  conversation?.commit({ state: start.state, append: step.conversation.history, directory: start.directory?.packs });
   const turn = start && {
     sender: start.sender,
     value: start.message,

@@ -1,6 +1,7 @@
 /** The files of the cluster in memory, with the server's rules for owners, names and types. */
 
 import { createHash } from "node:crypto";
+import { PACK_TYPE } from "../directory/pack-files.ts";
 import { APIError } from "../errors.ts";
 import { loadBuiltin } from "../transport/builtins.ts";
 import { bytesOf, type StoredFile, type Upload } from "../transport/file-inputs.ts";
@@ -62,7 +63,7 @@ export class MemoryFiles {
   }
 
   create(owner: Owner, givenName: string, givenType: string | undefined, bytes: Uint8Array): FileReference {
-    if (bytes.length > FILE_BYTES) {
+    if (bytes.length > FILE_BYTES && givenType !== PACK_TYPE) {
       throw new APIError(413, { type: "too_large", detail: `a file has at most ${FILE_BYTES >> 20} MiB` });
     }
     const { number, entries } = this.#filesOf(owner);
@@ -79,7 +80,8 @@ export class MemoryFiles {
 
   open(reader: Owner, id: string): Response {
     const entry = this.#find(reader, id);
-    if (entry?.bytes) return new Response(entry.bytes as BodyInit);
+    if (entry?.bytes)
+      return new Response(entry.bytes as BodyInit, { headers: { "x-amas-sha256": entry.reference.sha256 } });
     const detail = entry ? "an export has no bytes of files; read them inside checkpoints" : "file not found";
     throw new APIError(404, { type: "not_found", detail });
   }

@@ -4,6 +4,7 @@ import type { File } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
 import { taskOf } from "../values/task.ts";
 import { copy } from "./cluster.ts";
+import { type DirectoryFiles, filesOfSnapshot } from "./directory.ts";
 import type { Driver } from "./driver.ts";
 import type { MemoryTask, Wait } from "./task.ts";
 
@@ -86,6 +87,11 @@ export class Run {
   /** The received messages, and then the unread ones. */
   get messages(): { topic: string; value: Json }[] {
     return this.#task.messages().map(({ topic, value }) => ({ topic, value: this.#decode(value) }));
+  }
+
+  /** The regular files of `ctx.directory` in the last snapshot. */
+  directory(): Promise<DirectoryFiles> {
+    return filesOfSnapshot(this.#driver.cluster.files, this.#task.packs);
   }
 
   async send(topic: string, value?: unknown, { user = "test" } = {}): Promise<void> {

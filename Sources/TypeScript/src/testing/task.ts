@@ -23,6 +23,7 @@ export interface Wait {
 export interface TurnConversation {
   readonly agent: string;
   readonly turns: MemoryTask[];
+  readonly packs: string[];
   readonly current: MemoryTask | undefined;
   opening(task: MemoryTask): Json;
   page(request: Json): Json;
@@ -54,6 +55,8 @@ export class MemoryTask {
   failures = 0;
   hasFailed = false;
   lastSequence = 0;
+  /** The snapshot of the directory that its last claim has started from. */
+  basePacks: string[] = [];
   /** Orders the ends of tasks. It is 0 for an unfinished one. */
   finishedSequence = 0;
   finishedAt = 0;
@@ -101,6 +104,11 @@ export class MemoryTask {
   /** What its files belong to. */
   get owner(): object {
     return this.root.conversation ?? this.root;
+  }
+
+  /** The last snapshot of its directory. */
+  get packs(): string[] {
+    return this.values().findLast(({ directory }) => directory)?.directory.packs ?? this.basePacks;
   }
 
   get depth(): number {
@@ -254,7 +262,7 @@ export class MemoryTask {
       has_checkpoints: this.checkpoints.size > 0,
       deferred: false,
       dry_replay: this.isDry,
-      features: ["divergence", "files", "flush", "once"],
+      features: ["directories", "divergence", "files", "flush", "once"],
     };
   }
 

@@ -1,6 +1,7 @@
 /** Serves the worker protocol from a cluster in memory. */
 
 import { createHash } from "node:crypto";
+import { buffer } from "node:stream/consumers";
 import { APIError } from "../errors.ts";
 import type { CallOptions, ModelRequest, Transport } from "../transport/transport.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
@@ -64,6 +65,9 @@ export class MemoryTransport implements Transport {
   }
 
   async stream(_method: string, path: string, options: CallOptions = {}): Promise<Response> {
+    if (options.source) {
+      return Response.json(this.#createFile(path, { ...options, body: await buffer(options.source.open()) }));
+    }
     const request = parse(String(options.body));
     if (path === "/work/file") return this.#cluster.files.open(this.#leased(request.lease).owner, request.file_id);
     if (path !== "/work/upload") throw invalid(`amas/testing does not serve ${path}`);
@@ -184,7 +188,8 @@ export class MemoryTransport implements Transport {
         task.conversation && other?.root.conversation === task.conversation ? other : childOf(task, cancel_child),
       );
     }
-    if (isFree) this.#store(task, request, content);
+    const snapshot = request.directory && { directory: { packs: request.directory.packs } };
+    if (isFree) this.#store(task, request, { ...content, ...snapshot });
     return { name, value: null, stored: isFree, cancelling: task.isCancelling };
   }
 

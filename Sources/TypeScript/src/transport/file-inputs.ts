@@ -89,7 +89,7 @@ export async function bytesOf({ data }: Upload, readPath: (path: string) => Prom
 }
 
 /** The query of an upload. `URLSearchParams` would write a space as `+`. */
-export function uploadQuery({ name, mediaType }: Upload, others: object = {}): string {
+export function uploadQuery({ name, mediaType }: Omit<Upload, "data">, others: object = {}): string {
   const given = Object.entries({ name, media_type: mediaType, ...others }).filter(([, value]) => value !== undefined);
   return `?${given.map(([field, value]) => `${field}=${encodeURIComponent(String(value))}`).join("&")}`;
 }

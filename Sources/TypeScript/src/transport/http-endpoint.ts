@@ -4,6 +4,7 @@ import { setMaxListeners } from "node:events";
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import https from "node:https";
 import { connect, isIP, type Socket } from "node:net";
+import { pipeline } from "node:stream";
 import { connect as connectTls, createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { AmasError } from "../errors.ts";
 import { HttpConnection, http, type Reply } from "./http-connection.ts";
@@ -96,7 +97,8 @@ export class Endpoint {
       });
       const stopWatching = this.#watch(request, options, (error) => (response ?? request).destroy(error));
       request.on("close", stopWatching);
-      request.end(options.body);
+      if (options.source) pipeline(options.source.open(), request, (error) => error && request.destroy(error));
+      else request.end(options.body);
     });
   }
 
@@ -121,7 +123,7 @@ export class Endpoint {
     return `${head}content-length: ${Buffer.byteLength(body)}\r\n\r\n`;
   }
 
-  #request(method: string, path: string, { headers = {}, body = "" }: SendOptions): ClientRequest {
+  #request(method: string, path: string, { headers = {}, body = "", source }: SendOptions): ClientRequest {
     const { protocol, port } = this.#address;
     return http.request({
       agent: this.#agent,
@@ -130,14 +132,14 @@ export class Endpoint {
       port,
       method,
       path: this.#root + path,
-      headers: { ...headers, "content-length": Buffer.byteLength(body) },
+      headers: { ...headers, "content-length": source?.length ?? Buffer.byteLength(body) },
     });
   }
 
   /** Counts silence in ticks of a timer, so that a blocked event loop adds one tick however long it lasts. */
   #watch(request: { socket: Socket | null }, options: SendOptions, fail: (error: Error) => void): () => void {
     const { signal, body = "", timeoutSeconds = REQUEST_SECONDS } = options;
-    const limit = timeoutSeconds + Math.floor(body.length / SLOWEST_BYTES_PER_SECOND);
+    const limit = timeoutSeconds + Math.floor((options.source ?? body).length / SLOWEST_BYTES_PER_SECOND);
     let bytesRead = 0;
     let silentSeconds = 0;
     const timer = setInterval(async () => {

@@ -6,7 +6,7 @@ import { type Json, stringify } from "../values/json.ts";
 import { UPLOAD_HEADERS } from "./file-inputs.ts";
 import { CALL_SECONDS, type Flusher, type Writer } from "./flusher.ts";
 import type { Job } from "./protocol.ts";
-import type { CallOptions, Transport } from "./transport.ts";
+import type { BodySource, CallOptions, Transport } from "./transport.ts";
 
 /** For calls that may use the file store. */
 const TRANSFER_SECONDS = 30;
@@ -89,6 +89,15 @@ export class Lease implements Writer {
     return this.transport
       .call("POST", `/work/${call}`, { ...this.#optionsFor({}), body, headers })
       .catch((error) => this.#throw(error, subject));
+  }
+
+  /** Like `upload`, without the bytes in memory. */
+  async uploadStream(call: string, source: BodySource, subject: string): Promise<Json> {
+    const headers = { ...UPLOAD_HEADERS, "x-amas-lease": this.job.lease };
+    const response = await this.transport
+      .stream("POST", `/work/${call}`, { ...this.#optionsFor({}), body: undefined, source, headers })
+      .catch((error) => this.#throw(error, subject));
+    return response.json();
   }
 
   async sendAlone(call: string, body: string): Promise<Json> {

@@ -46,6 +46,7 @@ export interface TurnStart {
   files?: FileReference[];
   state: Json;
   history_length: number;
+  directory?: { key: string; packs: string[] };
   unfinished_turns: {
     task_id: string;
     status: string;
@@ -68,4 +69,5 @@ export interface Checkpoint {
   discarded?: boolean;
   follows_dropped_message?: boolean;
   once?: "started" | "unknown" | "settled";
+  directory?: { packs: readonly string[] };
 }

@@ -1,8 +1,16 @@
 import type { Json } from "../values/json.ts";
 
+/** A request's body that is too large for memory. Each try opens it again. */
+export interface BodySource {
+  length: number;
+  open(): AsyncIterable<Uint8Array>;
+}
+
 export interface CallOptions {
   /** A string is JSON. */
   body?: string | Uint8Array;
+  /** In place of `body`, only for a worker's `stream`. */
+  source?: BodySource;
   headers?: Record<string, string>;
   /** How long an endpoint may be silent. */
   timeoutSeconds?: number;

@@ -9,7 +9,7 @@ import { perform } from "../replay/calls.ts";
 import { runContest, signalOf } from "../replay/contests.ts";
 import { type Key, labelOf } from "../replay/names.ts";
 import type { Operation } from "../replay/operation.ts";
-import { RECORDED_AS, Step, type StepOptions, type ToolStepOptions } from "../replay/steps.ts";
+import { IS_RACE, RECORDED_AS, Step, type StepOptions, type ToolStepOptions } from "../replay/steps.ts";
 import { noteCancellation } from "../replay/triggers.ts";
 import type { WaitOptions } from "../replay/waits.ts";
 import { type FileContent, type FileOptions, uploadOf } from "../transport/file-inputs.ts";
@@ -99,6 +99,16 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return Boolean(this.#attempt.lease.job.dry_replay) || branchOf(this.#place).level.order.path.ahead.size > 0;
   }
 
+  /**
+   * The path of a directory whose changes commit with the checkpoint that has made them. It is the same on every worker.
+   * Use its files only inside checkpoints.
+   */
+  get directory(): string {
+    const { directory } = this.#attempt;
+    if (directory) return directory.path;
+    throw new NonRetryableError(`ctx.directory needs an option; register the agent ${this.agent} with directory: true`);
+  }
+
   /** The cluster's OpenAI-compatible API. */
   get baseUrl(): string {
     this.#place.models.isInUse = true;
@@ -158,7 +168,8 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
         );
       }
       const bodies = actions.map(([key, action]): [string, Body] => [key, this.#bodyOf(action)]);
-      return this.#newStep(name, (root) => runContest(this.#attempt, root, bodies), options, String(actions));
+      const all: ToolStepOptions = { ...options, [IS_RACE]: true };
+      return this.#newStep(name, (root) => runContest(this.#attempt, root, bodies), all, String(actions));
     });
   }
 

@@ -90,7 +90,8 @@ export class Turn {
   async change(usesGateway: boolean): Promise<object> {
     const encoded = encodeState(this.#state);
     const state = encoded === this.#firstState ? undefined : new RawJson(encoded);
-    return { ...(await this.history.change(Buffer.byteLength(state?.text ?? ""), usesGateway)), state };
+    const directory = this.#attempt.directory?.newSnapshot;
+    return { ...(await this.history.change(Buffer.byteLength(state?.text ?? ""), usesGateway)), state, directory };
   }
 
   /** Checkpoints get copies, so their changes are known to be theirs, even while other branches run. */

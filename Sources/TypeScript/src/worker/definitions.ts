@@ -1,6 +1,7 @@
 /** Creates a worker's agents, and refuses to run one whose definition lacks an option that its code relies on. */
 
 import { randomUUID } from "node:crypto";
+import type { DirectoryOptions, DirectorySettings } from "../directory/options.ts";
 import { APIError, NonRetryableError } from "../errors.ts";
 import type { Job } from "../transport/protocol.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -34,11 +35,14 @@ export interface AgentOptions {
   childTaskTypes?: readonly string[];
   /** How long it may compensate after a cancellation. */
   cancelGraceSeconds?: number;
+  /** Gives it `ctx.directory`. This is an option of the worker, and not of the stored definition. */
+  directory?: boolean | DirectoryOptions;
 }
 
 export interface Agent {
   run: Action<unknown>;
   gatewayOnly?: boolean;
+  directory?: DirectorySettings;
   /** The body of `POST /api/v1/agents`. */
   definition: Record<string, Json>;
   /** The options whose difference from the stored agent was logged. */

@@ -1,5 +1,6 @@
 /** Runs claimed jobs, from loading their history to reporting their end. */
 
+import { AttemptDirectory } from "../directory/attempt-directory.ts";
 import { Cancelled, NonRetryableError } from "../errors.ts";
 import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
 import { Backtest } from "../replay/backtest.ts";
@@ -43,6 +44,7 @@ export interface RunnerSettings {
   /** For a test, which has no dashboard to link to, and takes leases away on purpose. */
   isQuiet?: boolean;
   onInference?: Host["onInference"];
+  testDirectoryRoot?: string;
 }
 
 export class Runner {
@@ -100,6 +102,7 @@ export class Runner {
       if (attempt.ending) return;
       const prepared = await this.#prepare(attempt);
       place = prepared;
+      if (attempt.directory) await attempt.directory.checkUnchanged();
       lease.aroundAbort = (abort): void => places.run(prepared, abort);
       await withTrigger(prepared.branch.level.latest, () => this.#runAgent(prepared));
     };
@@ -118,6 +121,9 @@ export class Runner {
       if (!call.abandon) attempt.interrupt(call.branch.level, (error) => call.settle({ error }));
     }
     attempt.caught.close();
+    if (attempt.directory) {
+      await attempt.directory.close().catch((error) => this.host.warn(`cannot remove ctx.directory: ${error}`));
+    }
     this.attempts.delete(attempt);
     this.host.slots.remove(attempt);
   }
@@ -148,6 +154,7 @@ export class Runner {
       const hasLoadedMore = (): boolean => !attempt.version && digestOfProgram() !== this.#program;
       attempt.backtest = new Backtest(attempt, hasLoadedMore, agent?.gatewayOnly);
     }
+    if (agent?.directory) attempt.directory = new AttemptDirectory(attempt, agent.directory, start ?? undefined);
     attempt.top = attempt.openLevel();
     const journal = new JournalLog(lease);
     attempt.warn = (message): void => {
@@ -178,6 +185,7 @@ export class Runner {
     if ("error" in outcome) throw outcome.error;
     await level.order.afterReplay("the end of the agent", true);
     if (attempt.backtest) await attempt.backtest.drain(level);
+    if (attempt.directory) await withTrigger(INTERNAL, () => attempt.directory?.checkUnchanged());
     attempt.end(
       job.dry_replay && !job.backtest ? { kind: "end of dry replay" } : { kind: "result", value: outcome.value },
     );

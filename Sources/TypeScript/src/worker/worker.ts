@@ -3,6 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { directorySettings } from "../directory/options.ts";
 import { AccessDenied, APIError, Unavailable } from "../errors.ts";
 import type { ConnectionOptions } from "../transport/credentials.ts";
 import { CALL_SECONDS } from "../transport/flusher.ts";
@@ -103,9 +104,9 @@ export class Worker {
     if (!AGENT_ID.test(id)) throw new RangeError(`the agent ID "${id}" must be 1 to 64 characters of a-z, 0-9 and _`);
     if (this.settings.agents.has(id)) throw new RangeError(`the agent ${id} is registered twice`);
     if (this.#hasRun) throw new Error(`the agent ${id} must be registered before worker.run()`);
-    const { gatewayOnly, ...fields } = options;
+    const { gatewayOnly, directory, ...fields } = options;
     const definition = { name: id, ...snakeCased(fields), agent_id: id, queue: this.queue };
-    this.settings.agents.set(id, { run, definition, gatewayOnly });
+    this.settings.agents.set(id, { run, definition, gatewayOnly, directory: directorySettings(directory) });
     return this;
   }
 
