@@ -23,6 +23,7 @@ declare global {
   const book: Helper, bookFlight: Helper, charge: Helper, chargeCard: Helper, download: Helper, getQuote: Helper;
   const issueTicket: Helper, pay: Helper, releaseFlight: Helper, reply: Helper, ship: Helper, show: Helper;
   const cancelOrder: Helper, sendMail: Helper, summarise: Helper, total: Helper, transfer: Helper;
+  const clone: Helper, edit: Helper, push: Helper;
   const findOrder: Helper & Tool, refund: Helper & Tool;
   const drawChart: Tool;
   function render(text: string): Uint8Array;

@@ -14,8 +14,9 @@ def test_client(dev_node, oldest):
     subprocess.run([node, "--test-reporter=spec", program], env=dev_node.environment, timeout=300, check=True)
 
 
-def test_files(dev_node):
-    node, program = typescript.command(Path(__file__).with_name("programs") / "files.ts")
+@pytest.mark.parametrize("name", ["files", "directories"])
+def test_files(dev_node, name):
+    node, program = typescript.command(Path(__file__).with_name("programs") / f"{name}.ts")
     subprocess.run([node, "--test-reporter=spec", program], env=dev_node.environment, timeout=300, check=True)
 
 

@@ -1,7 +1,9 @@
 // The agents of ../README.md in TypeScript.
 import { createHash } from "node:crypto";
 import { once } from "node:events";
+import * as fs from "node:fs";
 import { request } from "node:http";
+import { dirname, join } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -372,5 +374,106 @@ agent("reporter", async (ctx) => {
   ctx.log.info("after");
   return new Result(digest, { summary: "a summary", output: "a report" });
 });
+
+const directory = { exclude: ["cache"] };
+
+function append(ctx: Context<unknown>, path: string, text: string): void {
+  fs.mkdirSync(dirname(join(ctx.directory, path)), { recursive: true });
+  fs.appendFileSync(join(ctx.directory, path), `${text}\n`);
+}
+
+async function write(ctx: Context<unknown>, name: string, path: string): Promise<string> {
+  const value = await ctx.step(name, (ctx) => {
+    append(ctx, path, name);
+    return act(ctx, name);
+  });
+  return mark(ctx, name, value);
+}
+
+function look(ctx: Context<unknown>): Promise<Record<string, string[]>> {
+  const read = (): Record<string, string[]> => {
+    const paths = fs.readdirSync(ctx.directory, { recursive: true, encoding: "utf8" });
+    const files = paths.filter(
+      (path) => !path.startsWith("cache/") && fs.lstatSync(join(ctx.directory, path)).isFile(),
+    );
+    const linesOf = (path: string): string[] =>
+      fs.readFileSync(join(ctx.directory, path), "utf8").split("\n").slice(0, -1);
+    return Object.fromEntries(files.map((path) => [path, linesOf(path)]));
+  };
+  return ctx.step("look", read, { readOnly: true });
+}
+
+function ignoreDeclined(error: unknown): void {
+  if (!(error instanceof Declined)) throw error;
+}
+
+agent(
+  "editor",
+  async (ctx) => {
+    await write(ctx, "first", "log");
+    await write(ctx, "second", "log").catch(ignoreDeclined);
+    await ctx.receive("note");
+    await write(ctx, "third", "log");
+    return look(ctx);
+  },
+  { directory },
+);
+
+agent(
+  "nester",
+  async (ctx) => {
+    async function outer(ctx: Context<unknown>): Promise<string> {
+      append(ctx, "log", "before");
+      await write(ctx, "inner", "log");
+      append(ctx, "log", "after");
+      return act(ctx, "outer");
+    }
+
+    const retry = { attempts: 2, backoffSeconds: 0 };
+    await Promise.all([
+      ctx.branch("0", (ctx) => write(ctx, "beside", "other")),
+      ctx.branch("1", (ctx) => ctx.step("outer", outer, { retry }).catch(ignoreDeclined)),
+    ]);
+    return look(ctx);
+  },
+  { directory },
+);
+
+agent(
+  "builder",
+  async (ctx) => {
+    const program = join(ctx.directory, "bin/run");
+    await ctx.step("build", () => {
+      append(ctx, "bin/run", "run");
+      fs.chmodSync(program, 0o755);
+      fs.utimesSync(program, 1_000_000_000, 1_000_000_000);
+      fs.symlinkSync("bin/run", join(ctx.directory, "latest"));
+      fs.mkdirSync(join(ctx.directory, "empty"));
+      append(ctx, "gone/file", "gone");
+      append(ctx, "cache/file", "cache");
+      fs.writeFileSync(Buffer.concat([Buffer.from(`${ctx.directory}/`), Buffer.from("6eff", "hex")]), "raw\n");
+    });
+    await ctx.step("prune", () => fs.rmSync(join(ctx.directory, "gone"), { recursive: true }));
+    await ctx.receive("note");
+    const inspect = (): object => ({
+      names: fs.readdirSync(ctx.directory, "hex").sort(),
+      mode: fs.statSync(program).mode & 0o777,
+      time: fs.statSync(program).mtimeMs / 1_000,
+      target: fs.readlinkSync(join(ctx.directory, "latest")),
+    });
+    return ctx.step("inspect", inspect, { readOnly: true });
+  },
+  { directory },
+);
+
+agent(
+  "diary",
+  async (ctx) => {
+    await write(ctx, ctx.message, "log");
+    if (ctx.message === "fail") throw new NonRetryableError("the turn has failed");
+    return look(ctx);
+  },
+  { conversation: true, directory },
+);
 
 if (process.env.CONFORMANCE) await createWorker(JSON.parse(process.env.CONFORMANCE)).run();

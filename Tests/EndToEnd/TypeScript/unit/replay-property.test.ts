@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { OutcomeUnknown } from "amas";
-import { crash, Declined, start } from "./replay-support.ts";
+import { crash, Declined, generator, start } from "./replay-support.ts";
 
 const SEEDS = Number(process.env.TEST_SEEDS ?? (process.env.TEST_ALL === "yes" ? 500 : 40));
 const LEAVES = ["value", "value", "error", "delay", "child", "approval", "timeout"];
@@ -12,14 +12,6 @@ const NODES = ["sequence", "sequence", "all", "race", "nested"];
 
 const EXPLICIT_LEAVES = ["value", "retriedError", "delay", "approval", "caughtOnce", "settledOnce", "settledOnce"];
 const EXPLICIT_NODES = ["sequence", "sequence", "all", "nested", "contest", "contest"];
-
-function generator(seed) {
-  let state = seed * 7_919;
-  return (choices) => {
-    state = (state * 48_271) % 2_147_483_647;
-    return choices[(state >> 8) % choices.length];
-  };
-}
 
 function generate(choose, id, leaves = LEAVES, nodes = NODES) {
   if (id.length > 3 || (id.length > 1 && choose([true, false, false]))) return { id, kind: choose(leaves) };

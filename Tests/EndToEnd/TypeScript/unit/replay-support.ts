@@ -30,6 +30,15 @@ export async function crash(ctx) {
   await ctx.place.attempt.lease.transport.call("POST", "/work/complete", { body }).catch(() => {});
 }
 
+/** Returns a function that chooses an element, the same ones for the same seed. */
+export function generator(seed) {
+  let state = seed * 7_919;
+  return (choices) => {
+    state = (state * 48_271) % 2_147_483_647;
+    return choices[(state >> 8) % choices.length];
+  };
+}
+
 /** A function that throws in its first calls. */
 export function failing(times, create = () => new Declined("declined")) {
   const action = () => {
