@@ -70,7 +70,7 @@ export class AttemptDirectory implements DirectoryHooks {
     if (shared.isTest && !shared.attempt.lease.job.dry_replay) await shared.run(async () => {});
   }
 
-  /** A function cannot be stopped, so the next attempt on this machine waits for it, for up to `settleSeconds`. */
+  /** A function cannot be stopped, so one that still runs keeps the path from the next attempt on this machine. */
   async close(): Promise<void> {
     const { attempt, location, queue, turns } = this.#shared;
     await queue.drain();
@@ -78,6 +78,11 @@ export class AttemptDirectory implements DirectoryHooks {
     if (isWriting()) await location.killProcesses();
     const end = performance.now() + attempt.host.settleSeconds * 1_000;
     while (isWriting() && performance.now() < end) await sleep(CLOSE_POLL_MILLISECONDS);
-    await location.release();
+    if (!isWriting()) return location.release();
+    const releaseLater = async (): Promise<void> => {
+      while (isWriting()) await sleep(CLOSE_POLL_MILLISECONDS, undefined, { ref: false });
+      await location.release();
+    };
+    releaseLater().catch((error) => attempt.host.warn(`cannot remove ctx.directory: ${error}`));
   }
 }

@@ -46,7 +46,7 @@ export class Location {
     while (!lock(this.base)) {
       if (performance.now() > end) {
         throw new Error(
-          `another worker still uses ${this.base}; stop the process that ${this.base}${LOCK_SUFFIX} names`,
+          `an earlier attempt still uses ${this.base}; restart the worker that ${this.base}${LOCK_SUFFIX} names`,
         );
       }
       await sleep(LOCK_POLL_MILLISECONDS, undefined, { signal });

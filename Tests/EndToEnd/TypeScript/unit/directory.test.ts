@@ -386,6 +386,25 @@ describe("what outlives an attempt", () => {
     assert.deepEqual(await filesOf((ctx) => ctx.step("write", action)), { log: "2" });
   });
 
+  test("its function keeps the path after settleSeconds too", async () => {
+    let lateWrite = Promise.resolve();
+    const action = async (ctx) => {
+      if (ctx.attempt === 1) {
+        lateWrite = crash(ctx).then(async () => {
+          await sleep(1_500);
+          append(ctx, "late");
+        });
+      }
+      await lateWrite;
+      append(ctx, String(ctx.attempt));
+    };
+    const worker = new Worker("test", { logger: null, settleSeconds: 0 });
+    worker.agent("agent", (ctx) => ctx.step("write", action), { directory: true });
+    const run = await new Environment(worker).submit("agent");
+    await run.result();
+    assert.deepEqual(await textsOf(run), { log: "2" });
+  });
+
   test("its subprocesses are killed, and its files removed", { skip: process.platform !== "linux" }, async () => {
     const exits = [];
     const action = (ctx) => {
