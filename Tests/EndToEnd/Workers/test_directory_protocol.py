@@ -1,6 +1,7 @@
 """An agent's directory over plain HTTP: snapshots, who may read them, and how long their packs last."""
 
 import os
+import re
 import subprocess
 
 import pytest
@@ -59,6 +60,9 @@ def test_the_command_saves_the_tree_of_any_checkpoint(cluster, queue, tmp_path):
     assert "no finished checkpoint" in save(cluster, task_id, tmp_path / "new", "--at", "other").stderr
     entry = queue.journal(task_id, "checkpoint")[-1]
     assert (entry["changed_files"], entry["changed_file_count"]) == (["run.sh", "locked/new"], 2)
+    pages = [cluster.send("GET", "/metrics", url=cluster.node_url(node)).text for node in cluster.nodes]
+    for operation in "snapshot", "restore":
+        assert re.search(rf'amas_file_bytes_total{{operation="{operation}"}} [1-9]', "".join(pages))
 
 
 @pytest.mark.parametrize("escape", ["../outside/a", "link/a", "{outside}/a"])

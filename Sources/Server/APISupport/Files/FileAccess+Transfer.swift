@@ -53,7 +53,7 @@ extension FileAccess {
                 }
             }
         }.reference
-        count(reference, as: "upload")
+        count(reference, as: reference.isPack ? "snapshot" : "upload")
         var answer = Answer.json(reference.json.written(), status: 201)
         answer.headers[.location] = "/api/v1/files/\(reference.id)"
         return answer
@@ -83,7 +83,7 @@ extension FileAccess {
         answer.headers[.contentSecurityPolicy] = "default-src 'none'; frame-ancestors 'none'; sandbox"
         answer.headers[.cacheControl] = "no-store"
         answer.headers[.amasSHA256] = reference.sha256
-        count(reference, as: "download")
+        count(reference, as: reference.isPack ? "restore" : "download")
         return answer
     }
 

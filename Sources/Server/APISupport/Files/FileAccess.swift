@@ -30,7 +30,7 @@ package struct FileAccess: RequestHandler {
         }
         transferredBytes = context.registry.counters(
             "amas_file_bytes_total", help: "Bytes of the files of tasks and conversations that this node has moved.",
-            unit: .bytes, labels: [.known("operation", ["copy", "download", "model", "upload"])])
+            unit: .bytes, labels: [.known("operation", ["copy", "download", "model", "restore", "snapshot", "upload"])])
     }
 
     package var isActive: Bool { attachments != nil && cluster.state.machineVersion >= ClusterState.filesSince }
