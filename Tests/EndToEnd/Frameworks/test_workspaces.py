@@ -164,3 +164,56 @@ def test_a_replay_without_the_files_of_another_directory_fails_until_they_are_ba
         shutil.copytree(tmp_path / "other disk", root, dirs_exist_ok=True)
         run.resume()
         assert run.result() == ["first", "second"]
+
+
+def check_out(root):
+    root.mkdir()
+    (root / "report.txt").write_text("draft\n")
+    (root / "obsolete.txt").write_text("old\n")
+
+
+def another_checkout(root):
+    shutil.rmtree(root)
+    check_out(root)
+
+
+def another_revision(root):
+    moved = root.rename(root.with_name("other disk"))
+    shutil.copytree(moved, root)
+    (root / "report.txt").write_text("upstream\n")
+
+
+@pytest.mark.parametrize(
+    ("disturb", "outcome"),
+    [
+        (another_checkout, "added.txt"),
+        (another_revision, "report.txt"),
+        (lambda root: (root / "report.txt").write_text("draft\n"), "report.txt"),
+        (lambda root: (root / "added.txt").unlink(), "added.txt"),
+        (lambda root: (root / "obsolete.txt").write_text("old\n"), "obsolete.txt"),
+        (lambda root: None, ["first", "second"]),
+        (lambda root: (root / "report.txt").write_text("first interrupted\n"), ["first", "interrupted", "second"]),
+    ],
+    ids=["checkout", "revision", "reverted edit", "lost file", "undeleted file", "shared", "shared and changed since"],
+)
+def test_a_replay_needs_every_change_to_a_checkout(disturb, outcome, tmp_path, monkeypatch):
+    edits = ["sed -i s/draft/first/ report.txt; touch scratch", "rm obsolete.txt scratch; echo new > added.txt"]
+    monkeypatch.setitem(globals(), "COMMANDS", [*edits, *COMMANDS[1:]])
+    check_out(root := tmp_path / "checkout")
+    with Environment() as env:
+        env.add(pydantic_writer(root), "writer")
+        run = env.submit("writer")
+        disturb(root)
+        run.approve()
+        if isinstance(outcome, list):
+            assert run.result() == outcome
+        else:
+            assert run.status == "failed"
+            assert f"such as {outcome!r}" in run.error
+            assert "DirectoryWorkspace()" in run.error
+
+
+def test_another_directory_that_all_attempts_share_survives_every_interruption(writer, tmp_path):
+    with Environment(interrupt=True, approve_all=True) as env:
+        env.add(writer(tmp_path), "writer")
+        assert env.submit("writer").result() == ["first", "second"]

@@ -1,13 +1,12 @@
-"""Fails a replay that lacks the files which its finished tools have written outside of `ctx.directory`.
+"""Fails a replay that lacks the changes which its finished tools have made outside of `ctx.directory`.
 
-Such a directory works if all workers share it. So a checkpoint stores the names of some files that it has changed, and
-a later attempt fails only if it finds none of them.
+Such a directory works if all workers share it. So a checkpoint stores a note with the versions of the files that it has
+changed, and a later attempt compares them with its disk.
 """
 
 import contextlib
-import itertools
 import os
-import time
+from collections import defaultdict
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 from typing import Any
@@ -19,18 +18,15 @@ from .._replay.current import current_branch
 from .._replay.tree import Call
 from ..context import current
 from ..errors import NonRetryableError
+from ._file_versions import ABSENT, Scan, Scanner, version_of
 
 TOPIC: str = "outside files"
-MOST_WITNESSES: int = 20
-# The directory may be as large as a home directory.
-MOST_SCANNED: int = 10_000
-# The times of files lag the clock.
-TICK_SECONDS: float = 0.02
-# The modification time of each file, by its relative path.
-Witnesses = dict[str, int]
+# For each note. A command may install thousands of files.
+MOST_NEW_PATHS: int = 200
+Note = dict[str, Any]
 
 # For each root that an attempt has checked.
-_witnesses: WeakKeyDictionary[Attempt, dict[str, Witnesses]] = WeakKeyDictionary()
+_scanners: WeakKeyDictionary[Attempt, dict[str, Scanner]] = WeakKeyDictionary()
 
 
 class OutsideFiles:
@@ -39,25 +35,32 @@ class OutsideFiles:
     def __init__(self, root: str | os.PathLike[str], remedy: str) -> None:
         self._root: str = os.fspath(root)
         self._remedy: str = remedy
-        self._started: float = 0
+        self._before: Scan = {}
 
     @contextlib.contextmanager
     def using(self, may_write: bool) -> Iterator[None]:
         call = self._call()
         if call:
-            self._check(call)
-        yield
-        if call and may_write:
-            self._note(call)
+            self._begin(call, may_write)
+        try:
+            yield
+        finally:
+            if call and may_write:
+                self._note(call)
 
     @contextlib.asynccontextmanager
     async def using_async(self) -> AsyncIterator[None]:
-        call = self._call()
-        if call:
-            await current()._steps.in_thread(call, self._check, call)
-        yield
-        if call:
-            await current()._steps.in_thread(call, self._note, call)
+        if not (call := self._call()):
+            yield
+            return
+        in_thread = current()._steps.in_thread
+        await in_thread(call, self._begin, call, True)
+        try:
+            yield
+        except Exception:
+            await in_thread(call, self._note, call)
+            raise
+        await in_thread(call, self._note, call)
 
     def _call(self) -> Call | None:
         """The running checkpoint, if the directory needs a check."""
@@ -67,56 +70,96 @@ class OutsideFiles:
             return None
         return branch.level.call
 
-    def _check(self, call: Call) -> None:
-        self._started = time.time() - TICK_SECONDS
-        attempt = attempt_of(call.branch)
-        known = _witnesses.setdefault(attempt, {})
-        if self._root in known:
-            return
-        note = self._last_note(attempt, call.branch.enclosing_run())
-        if note and note["files"] and not self._has_any(note["files"]):
-            # This may be a thread beside the function, and the suspension must not wait for that.
-            call.is_spoiled = True
-            attempt.suspend(
-                NonRetryableError(
-                    f"the workspace {self._root} lacks the files that the finished checkpoint {note['checkpoint']!r} "
-                    f"has written, such as {min(note['files'])!r}. Resume the task on a worker that has them. "
-                    f"To keep files with the task, register the agent with directory=True, and {self._remedy}."
-                )
-            )
-        known.setdefault(self._root, note["files"] if note else {})
+    def _begin(self, call: Call, may_write: bool) -> None:
+        scanners = _scanners.setdefault(attempt_of(call.branch), {})
+        if self._root not in scanners:
+            scanners.setdefault(self._root, Scanner(self._root, noted=self._check(call)))
+        if may_write:
+            self._before = scanners[self._root].latest()
 
-    def _last_note(self, attempt: Attempt, run: str) -> dict[str, Any] | None:
-        """A run may have another root in each attempt, such as a temporary directory."""
+    def _check(self, call: Call) -> set[str]:
+        """Returns the paths that have a note."""
+        attempt = attempt_of(call.branch)
+        by_path: defaultdict[str, list[Note]] = defaultdict(list)
+        for note in self._notes(attempt, call.branch.enclosing_run()):
+            for path in note["files"]:
+                by_path[path].append(note)
+        for path, notes in sorted(by_path.items()):
+            if lost := self._lost_change(path, notes):
+                # This may be a thread beside the function, and the suspension must not wait for that.
+                call.is_spoiled = True
+                attempt.suspend(
+                    NonRetryableError(
+                        f"the workspace {self._root} lacks changes that the finished checkpoint {lost['checkpoint']!r} "
+                        f"has made to files, such as {path!r}. Resume the task on a worker that has them, or from that "
+                        "checkpoint. To keep files with the task, register the agent with directory=True, and "
+                        f"{self._remedy}."
+                    )
+                )
+        return set(by_path)
+
+    def _notes(self, attempt: Attempt, run: str) -> list[Note]:
+        """Oldest first. A run may have another root in each attempt, such as a temporary directory."""
         with attempt.lease.lock:
-            entries = sorted(attempt.history.attachments_of(TOPIC), key=lambda entry: -entry.sequence)
+            entries = attempt.history.attachments_of(TOPIC)
+        notes: list[Note] = []
         for entry in entries:
             note: Any = Store(attempt).read_attachment(entry)
             checkpoint = attempt.history.checkpoints.entries.get(note["checkpoint"])
-            if checkpoint and not checkpoint.is_pending and (note["root"] == self._root or note["run"] == run):
-                return dict(note)
-        return None
+            notes.append(note | {"is_finished": bool(checkpoint and not checkpoint.is_pending)})
+        notes.sort(key=lambda note: note["order"])
+        return [note for note in notes if note["root"] == self._root] or [note for note in notes if note["run"] == run]
+
+    def _lost_change(self, path: str, notes: list[Note]) -> Note | None:
+        """The last note of a finished checkpoint, unless the disk has that version of the file or a later one."""
+        finished = [index for index, note in enumerate(notes) if note["is_finished"]]
+        if not finished:
+            return None
+        last = notes[finished[-1]]
+        file = os.path.join(self._root, path)
+        version = version_of(file)
+        if any(version == note["files"][path]["after"] for note in notes[finished[-1] :]):
+            return None
+        if version == ABSENT or any(version == note["files"][path]["before"] for note in notes):
+            return last
+        # An interrupted tool or another program may have changed it since, but only on the same disk.
+        with contextlib.suppress(OSError):
+            is_newer = os.lstat(file).st_ctime >= last["files"][path]["changed_at"]
+            if is_newer and _identity(self._root) == last["identity"]:
+                return None
+        return last
 
     def _note(self, call: Call) -> None:
-        known = _witnesses[attempt_of(call.branch)]
-        if self._has_any(known[self._root]):
-            return
-        files = dict(itertools.islice(self._changed_files(), MOST_WITNESSES))
-        if files != known[self._root]:
-            known[self._root] = files
-            note = {"root": self._root, "run": call.branch.enclosing_run(), "checkpoint": call.name, "files": files}
+        attempt = attempt_of(call.branch)
+        scanner = _scanners[attempt][self._root]
+        number, after = scanner.scan()
+        changes = {}
+        for path in self._before.keys() | after.keys():
+            old, new = self._before.get(path), after.get(path)
+            if old is not new:
+                changes[path] = {
+                    "before": old.version if old else ABSENT,
+                    "after": new.version if new else version_of(os.path.join(self._root, path)),
+                    "changed_at": new.changed_seconds if new else 0,
+                }
+        changed = {path for path, change in changes.items() if change["before"] != change["after"]}
+        added = sorted(changed - scanner.noted, key=lambda path: (path.count(os.sep), path))
+        scanner.noted.update(added[:MOST_NEW_PATHS])
+        if files := {path: changes[path] for path in changed & scanner.noted}:
+            note = {
+                "root": self._root,
+                "identity": _identity(self._root),
+                "run": call.branch.enclosing_run(),
+                "checkpoint": call.name,
+                # Parallel checkpoints may be stored in another order than that of their scans.
+                "order": [attempt.lease.job["attempt"], number],
+                "files": files,
+            }
             call.attachments += ((TOPIC, note),)
 
-    def _has_any(self, files: Witnesses) -> bool:
-        for path, modified in files.items():
-            with contextlib.suppress(OSError):
-                if os.lstat(os.path.join(self._root, path)).st_mtime >= modified:
-                    return True
-        return False
 
-    def _changed_files(self) -> Iterator[tuple[str, int]]:
-        paths = (os.path.join(parent, name) for parent, _, names in os.walk(self._root) for name in names)
-        for path in itertools.islice(paths, MOST_SCANNED):
-            with contextlib.suppress(OSError):
-                if (status := os.lstat(path)).st_ctime >= self._started and path.isprintable():
-                    yield os.path.relpath(path, self._root), int(status.st_mtime)
+def _identity(root: str) -> str | None:
+    """The machines that mount a disk agree on its inodes, but not on its device number."""
+    with contextlib.suppress(OSError):
+        return str(os.stat(root).st_ino)
+    return None
