@@ -19,8 +19,7 @@ def test_kills_do_not_change_the_final_tree(seed, kills, tmp_path, monkeypatch):
     # A short list makes the runs merge their packs.
     monkeypatch.setattr("amas._checkpoints.directory.trees.MOST_PACKS", 16 if seed % 3 else 3)
     rng = random.Random(seed)
-    # A nested error is forgotten only by an attempt that survives the storing of the outer one.
-    program = generate(seed, may_fail=kills != "after_each_checkpoint")
+    program = generate(seed, may_fail=True)
     tree, seen = expected(program, tmp_path)
 
     def disturb(ctx):

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any, NoReturn
 
 from .._replay import cancellation
-from .._replay.caught import Raised, follows
+from .._replay.caught import INNER_ERRORS, Raised, follows
 from .._replay.clock import tick
 from .._replay.entry import Entry
 from .._replay.history import ATTACHMENT_PREFIX
@@ -265,6 +265,10 @@ class Store:
             description = {"type": type(error).__name__, "message": "(the exception cannot be described)"}
         if call.has_doubtful_stream:
             description["doubtful_stream"] = True
+        if call.level and call.level.checkpoints:
+            with lease.lock:
+                if inner := self._attempt.caught.inner_errors(call, error, self._attempt.history.last_sequence):
+                    description[INNER_ERRORS] = inner
         if call.recording and (output := call.recording()):
             description["attachment"] = self._attach("output", output)
         content: dict[str, object] = {"error": description}

@@ -1,5 +1,6 @@
 """Decides which stored errors a failed attempt forgets, so that their functions are called again."""
 
+import itertools
 from dataclasses import dataclass
 
 from .._values.exceptions import members_of
@@ -8,6 +9,9 @@ from .clock import tick
 from .tree import Branch, Call
 
 MOST_FORGOTTEN: int = 1_000
+# A member of a stored error: the inner checkpoints that are forgotten with it, by their names below its own.
+INNER_ERRORS: str = "inner_errors"
+INNER_ERRORS_BYTES: int = 8_192
 
 
 @dataclass(frozen=True, eq=False)
@@ -64,7 +68,16 @@ class CaughtErrors:
             if id(raised.error) not in causes and not self._is_history(raised, effects, last_sequence)
         ]
         failed = {raised.call for raised in self._raised}
-        return [raised.call.name for raised in fatal + others if not _is_final(raised, failed)][:MOST_FORGOTTEN]
+        forgotten = [raised for raised in fatal + others if not _is_final(raised, failed)]
+        names = [raised.call.name for raised in forgotten]
+        return (names + [name for raised in forgotten for name in _skipped_inside(raised)])[:MOST_FORGOTTEN]
+
+    def inner_errors(self, call: Call, error: BaseException, last_sequence: int) -> list[str]:
+        """What is forgotten inside a checkpoint if its error ends the attempt. A replay of that error skips them."""
+        prefix = f"{call.name}/"
+        names = [name.removeprefix(prefix) for name in self.to_forget(error, last_sequence) if name.startswith(prefix)]
+        sizes = itertools.accumulate(len(name.encode()) for name in names)
+        return [name for name, size in zip(names, sizes, strict=True) if size <= INNER_ERRORS_BYTES]
 
     def _is_history(self, raised: Raised, effects: list[Call], last_sequence: int) -> bool:
         if raised.sequence is not None:
@@ -74,6 +87,12 @@ class CaughtErrors:
             return True
         # A fallback or a second try that has failed may still have had its effect, so only its own key is safe.
         return any(follows(raised, call.branch, call.started) for call in effects)
+
+
+def _skipped_inside(raised: Raised) -> list[str]:
+    entry = raised.call.entry
+    stored = entry.error if entry and raised.sequence is not None else None
+    return [f"{raised.call.name}/{name}" for name in (stored or {}).get(INNER_ERRORS, ())]
 
 
 def _is_unknown(error: BaseException) -> bool:
