@@ -214,6 +214,13 @@ def test_beyond_a_limit_the_step_fails_and_names_the_largest_paths(env, limit, p
     assert problem in run.error
 
 
+@pytest.mark.parametrize("pattern", ["**/.env", "./.env", "a/../.env", "!keep.log"])
+def test_an_exclusion_that_would_not_match_as_in_git_is_rejected(pattern):
+    amas.Directory(exclude=[".env", "/.env", "..data", "*.d/*", "a!"])
+    with pytest.raises(ValueError, match="not supported"):
+        amas.Directory(exclude=["node_modules", pattern])
+
+
 @pytest.mark.parametrize("place", ["before a checkpoint", "before a wait", "at the end", "read_only"])
 def test_a_change_that_a_replay_would_lack_fails_the_test(env, place):
     def agent(ctx):

@@ -5,6 +5,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 _WILDCARDS: dict[str, str] = {"*": "[^/]*", "?": "[^/]"}
+# These have a meaning in .gitignore or in a shell. Here they would leave the paths stored that the user has excluded.
+_UNSUPPORTED: re.Pattern[str] = re.compile(r"\*\*|^!|(^|/)\.\.?(/|$)")
 
 
 @dataclass(frozen=True)
@@ -26,6 +28,11 @@ class Directory:
         is_list = isinstance(self.exclude, list | tuple)
         if not is_list or not all(isinstance(pattern, str) and pattern.strip("/") for pattern in self.exclude):
             raise TypeError(f'exclude is {self.exclude!r}; it must be a list of patterns, such as ["node_modules"]')
+        if pattern := next(filter(_UNSUPPORTED.search, self.exclude), None):
+            raise ValueError(
+                f'exclude has {pattern!r}, but "**", a leading "!" and the names "." and ".." are not supported; '
+                'write ".env" for a name at any depth, or "/.env" for a path from the top'
+            )
         for option in "max_megabytes", "max_files":
             if type(value := getattr(self, option)) is not int or value < 1:
                 raise ValueError(f"{option} is {value!r}; it must be a positive integer")
