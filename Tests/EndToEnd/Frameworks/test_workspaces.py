@@ -1,5 +1,6 @@
 """A framework's files are in `ctx.directory`, or a replay that lacks them fails."""
 
+import asyncio
 import shutil
 
 import amas
@@ -15,6 +16,7 @@ from langchain_core.tools import tool
 from pydantic_ai import Agent, ModelResponse, RunContext, TextPart, ToolCallPart
 from pydantic_ai.capabilities import LocalWorkspace
 from pydantic_ai.models.function import FunctionModel
+from pydantic_ai.models.test import TestModel
 from scripted import script
 
 COMMANDS = ["echo first >> report.txt", None, "echo second >> report.txt; cat report.txt"]
@@ -217,3 +219,34 @@ def test_another_directory_that_all_attempts_share_survives_every_interruption(w
     with Environment(interrupt=True, approve_all=True) as env:
         env.add(writer(tmp_path), "writer")
         assert env.submit("writer").result() == ["first", "second"]
+
+
+def test_the_temporary_files_of_other_work_on_a_shared_disk_are_not_missed(tmp_path):
+    writer = Agent(TestModel(), name="Writer", capabilities=[Durability(), LocalWorkspace(tmp_path)])
+
+    @writer.tool_plain
+    async def quick() -> None:
+        while not (tmp_path / "temporary").exists():
+            await asyncio.sleep(0.01)
+
+    @writer.tool_plain
+    async def slow() -> None:
+        await asyncio.sleep(0.1)
+        (tmp_path / "temporary").touch()
+        await asyncio.sleep(0.3)
+        (tmp_path / "temporary").unlink()
+
+    async def agent(ctx):
+        await writer.run("First.")
+        await ctx.astep("another task", (tmp_path / "foreign").touch)
+        await writer.run("Second.")
+        await ctx.aapproval("go on")
+        await writer.run("Third.")
+        return "done"
+
+    with Environment() as env:
+        env.add(agent, "writer")
+        run = env.submit("writer")
+        (tmp_path / "foreign").unlink()
+        run.approve()
+        assert run.result() == "done"

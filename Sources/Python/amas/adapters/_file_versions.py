@@ -36,22 +36,19 @@ Scan = dict[str, Seen]
 
 
 class Scanner:
-    """Reads a file again only if it may have changed. `noted` are the paths that every scan includes."""
+    """Reads a file again only if it may have changed. Every scan includes the paths in `noted`."""
 
-    def __init__(self, root: str, noted: set[str]) -> None:
-        self.noted: set[str] = noted
+    def __init__(self, root: str, noted: dict[str, str]) -> None:
+        # The version in the last note of each path.
+        self.noted: dict[str, str] = noted
+        self.lock: threading.RLock = threading.RLock()
         self._root: str = root
         self._latest: Scan = {}
         self._scans: int = 0
-        self._lock: threading.RLock = threading.RLock()
-
-    def latest(self) -> Scan:
-        with self._lock:
-            return self._latest if self._scans else self.scan()[1]
 
     def scan(self) -> tuple[int, Scan]:
         """Also returns the number of the scan."""
-        with self._lock:
+        with self.lock:
             paths = list(itertools.islice(self._paths(), MOST_SCANNED))
             if len(paths) == MOST_SCANNED and len(self._latest) < MOST_SCANNED:
                 log.warning("a replay checks only %d files of the workspace %s", MOST_SCANNED, self._root)

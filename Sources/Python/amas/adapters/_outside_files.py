@@ -75,10 +75,10 @@ class OutsideFiles:
         if self._root not in scanners:
             scanners.setdefault(self._root, Scanner(self._root, noted=self._check(call)))
         if may_write:
-            self._before = scanners[self._root].latest()
+            self._before = scanners[self._root].scan()[1]
 
-    def _check(self, call: Call) -> set[str]:
-        """Returns the paths that have a note."""
+    def _check(self, call: Call) -> dict[str, str]:
+        """Returns the version of each path that has a note."""
         attempt = attempt_of(call.branch)
         by_path: defaultdict[str, list[Note]] = defaultdict(list)
         for note in self._notes(attempt, call.branch.enclosing_run()):
@@ -96,7 +96,7 @@ class OutsideFiles:
                         f"{self._remedy}."
                     )
                 )
-        return set(by_path)
+        return {path: version_of(os.path.join(self._root, path)) for path in by_path}
 
     def _notes(self, attempt: Attempt, run: str) -> list[Note]:
         """Oldest first. A run may have another root in each attempt, such as a temporary directory."""
@@ -132,20 +132,11 @@ class OutsideFiles:
     def _note(self, call: Call) -> None:
         attempt = attempt_of(call.branch)
         scanner = _scanners[attempt][self._root]
-        number, after = scanner.scan()
-        changes = {}
-        for path in self._before.keys() | after.keys():
-            old, new = self._before.get(path), after.get(path)
-            if old is not new:
-                changes[path] = {
-                    "before": old.version if old else ABSENT,
-                    "after": new.version if new else version_of(os.path.join(self._root, path)),
-                    "changed_at": new.changed_seconds if new else 0,
-                }
-        changed = {path for path, change in changes.items() if change["before"] != change["after"]}
-        added = sorted(changed - scanner.noted, key=lambda path: (path.count(os.sep), path))
-        scanner.noted.update(added[:MOST_NEW_PATHS])
-        if files := {path: changes[path] for path in changed & scanner.noted}:
+        with scanner.lock:
+            number, after = scanner.scan()
+            files = self._changes(scanner.noted, after)
+            scanner.noted.update((path, change["after"]) for path, change in files.items())
+        if files:
             note = {
                 "root": self._root,
                 "identity": _identity(self._root),
@@ -156,6 +147,24 @@ class OutsideFiles:
                 "files": files,
             }
             call.attachments += ((TOPIC, note),)
+
+    def _changes(self, noted: dict[str, str], after: Scan) -> dict[str, dict[str, Any]]:
+        """Includes noted files that other work has changed, such as the temporary file of a parallel tool."""
+        changes: dict[str, dict[str, Any]] = {}
+        touched = {path for path in self._before.keys() | after.keys() if self._before.get(path) is not after.get(path)}
+        added = sorted(touched - noted.keys(), key=lambda path: (path.count(os.sep), path))
+        new_paths = 0
+        for path in [*noted, *added]:
+            old, new = self._before.get(path), after.get(path)
+            previous = old.version if old else ABSENT
+            version = new.version if new else version_of(os.path.join(self._root, path))
+            before = noted.get(path, previous) if previous == version else previous
+            if before != version:
+                changes[path] = {"before": before, "after": version, "changed_at": new.changed_seconds if new else 0}
+                new_paths += path not in noted
+                if new_paths == MOST_NEW_PATHS:
+                    break
+        return changes
 
 
 def _identity(root: str) -> str | None:
