@@ -1,6 +1,8 @@
 """A framework's files are in `ctx.directory`, or a replay that lacks them fails."""
 
 import asyncio
+import inspect
+import os
 import shutil
 
 import amas
@@ -250,3 +252,34 @@ def test_the_temporary_files_of_other_work_on_a_shared_disk_are_not_missed(tmp_p
         (tmp_path / "foreign").unlink()
         run.approve()
         assert run.result() == "done"
+
+
+@pytest.mark.parametrize("disk", ["shared", "another checkout", "empty"])
+def test_the_agents_own_checkpoints_after_the_run_need_the_files_too(writer, disk, tmp_path):
+    check_out(root := tmp_path / "checkout")
+    (root / "report.txt").unlink()
+    write = writer(root)
+
+    async def agent(ctx):
+        await (write(ctx) if inspect.iscoroutinefunction(write) else asyncio.to_thread(write, ctx))
+        await ctx.astep("rename", os.rename, root / "report.txt", root / "final.txt")
+        await ctx.astep("restore", (root / "report.txt").write_text, "next\n")
+        await ctx.aapproval("push")
+        return await ctx.astep("push", lambda: {path.name: path.read_text() for path in root.glob("[fr]*")})
+
+    with Environment() as env:
+        env.add(agent, "writer")
+        run = env.submit("writer")
+        run.approve()
+        if disk == "another checkout":
+            another_checkout(root)
+        elif disk == "empty":
+            shutil.rmtree(root)
+            root.mkdir()
+        run.approve()
+        if disk == "another checkout":
+            assert "such as 'report.txt'" in run.error
+        else:
+            assert run.result() == (
+                {"final.txt": "first\nsecond\n", "report.txt": "next\n"} if disk == "shared" else {}
+            )

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from types import ModuleType
 from typing import Any
 
-from ._outside_files import OutsideFiles
+from ._outside_files import OutsideFiles, watch_own_checkpoints
 from ._runs import wrap
 
 REMEDY: str = "pass root_dir=ctx.directory to the backend"
@@ -19,6 +19,7 @@ def watch_backends() -> None:
     """The agent may import the package after it has installed the adapter, or not at all."""
     if backends := sys.modules.get("deepagents.backends"):
         _wrap_backends(backends)
+        watch_own_checkpoints(REMEDY)
 
 
 @functools.cache

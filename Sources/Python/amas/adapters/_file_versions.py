@@ -2,6 +2,7 @@
 
 import contextlib
 import hashlib
+import heapq
 import itertools
 import os
 import stat
@@ -45,11 +46,12 @@ class Scanner:
         self._root: str = root
         self._latest: Scan = {}
         self._scans: int = 0
+        self._has_walked: bool = False
 
-    def scan(self) -> tuple[int, Scan]:
+    def scan(self, only_noted: bool = False) -> tuple[int, Scan]:
         """Also returns the number of the scan."""
         with self.lock:
-            paths = list(itertools.islice(self._paths(), MOST_SCANNED))
+            paths = [] if only_noted else list(itertools.islice(self._paths(), MOST_SCANNED))
             if len(paths) == MOST_SCANNED and len(self._latest) < MOST_SCANNED:
                 log.warning("a replay checks only %d files of the workspace %s", MOST_SCANNED, self._root)
             found: Scan = {}
@@ -64,11 +66,18 @@ class Scanner:
                         continue
                     is_recent = abs(time.time() - status.st_ctime) < TICK_SECONDS
                     total_bytes += min(status.st_size, 2 * READ_BYTES)
-                    version = version_of(file) if self._scans or total_bytes < FIRST_SCAN_BYTES else ""
+                    is_read = self._has_walked or path in self.noted or total_bytes < FIRST_SCAN_BYTES
+                    version = version_of(file) if is_read else ""
                     found[path] = Seen(None if is_recent else stamp, int(status.st_ctime), version)
-            self._latest = found
+            self._latest = self._latest | found if only_noted else found
+            self._has_walked |= not only_noted
             self._scans += 1
             return self._scans, found
+
+    def oldest_other_paths(self, count: int) -> list[str]:
+        """The files without a note that have been unchanged for the longest time."""
+        others = self._latest.keys() - self.noted.keys()
+        return heapq.nsmallest(count, others, key=lambda path: (self._latest[path].changed_seconds, path))
 
     def _paths(self) -> Iterator[str]:
         """The top levels come first, so that a deep tree of dependencies does not use up the limit."""

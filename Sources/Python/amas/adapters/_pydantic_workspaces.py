@@ -12,7 +12,7 @@ from pydantic_ai.durable_exec import CapabilityOperationId, ToolsetCallToolId
 from ..checkpoint import AS_CALLED, RecordedAs
 from ..context import current
 from ._backtests import INTERNAL
-from ._outside_files import OutsideFiles
+from ._outside_files import OutsideFiles, watch_own_checkpoints
 
 REMEDY: str = "use amas.adapters.pydantic_ai.DirectoryWorkspace() in place of LocalWorkspace"
 WORKSPACE_CALL: CapabilityOperationId = CapabilityOperationId("workspace", operation="call")
@@ -55,6 +55,7 @@ def in_workspace(body: Body, operation: object, cache_key: tuple[Any, ...]) -> B
         ref = ctx.workspace.ref if ctx and ctx.workspace.attached else None
     if not ref or ref.provider != "local":
         return body
+    watch_own_checkpoints(REMEDY)
 
     async def checked() -> object:
         async with OutsideFiles(ref.id, REMEDY).using_async():
