@@ -93,6 +93,17 @@ def test_an_approved_patch_is_pushed_from_a_fresh_clone(cluster, vendor, keys, o
     assert not any(text in seen for text in (CREDENTIAL, "extraheader", str(origin), "AMAS_TOKEN"))
 
 
+def test_a_binary_file_is_shown_with_escapes_and_pushed_unchanged(cluster, vendor, keys, origin, tmp_path):
+    vendor.respond = Script(MOCK, r"printf 'a\000b\377' > logo.png")
+    with workers(cluster, keys, tmp_path, MOCK):
+        task_id = submit(cluster, origin)
+        assert r"+a\x00b\xff" in request_of(cluster, task_id)["details"]["diff"]
+        cluster.api("POST", f"/tasks/{task_id}/approve", {})
+        branch = data_of(cluster.wait_for(task_id))["branch"]
+    git(tmp_path, "clone", "--branch", branch, origin, "pushed")
+    assert (tmp_path / "pushed/logo.png").read_bytes() == b"a\0b\xff"
+
+
 def test_neither_a_rejected_patch_nor_another_server_gets_a_push(cluster, vendor, keys, origin, tmp_path):
     vendor.respond = Script(MOCK, "echo 'TAX = 0' > prices.py")
     with workers(cluster, keys, tmp_path, MOCK):

@@ -22,7 +22,8 @@ def git(directory: Path, *arguments: str | Path, stdin: bytes = b"") -> str:
     result = subprocess.run(["git", *arguments], cwd=directory, input=stdin, capture_output=True)
     if result.returncode:
         raise RuntimeError(f"git has failed: {result.stderr.decode(errors='replace').strip()}")
-    return result.stdout.decode(errors="replace")
+    # A diff may have any bytes, but an approval request must be text without NUL.
+    return result.stdout.decode(errors="backslashreplace").replace("\0", "\\x00")
 
 
 @contextlib.contextmanager
