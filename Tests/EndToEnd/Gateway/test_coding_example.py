@@ -104,6 +104,13 @@ def test_a_binary_file_is_shown_with_escapes_and_pushed_unchanged(cluster, vendo
     assert (tmp_path / "pushed/logo.png").read_bytes() == b"a\0b\xff"
 
 
+def test_a_nested_repository_fails_the_task(cluster, vendor, keys, origin, tmp_path):
+    commit = "git -c user.name=a -c user.email=a@example.org commit -m a"
+    vendor.respond = Script(MOCK, f"git init lib && cd lib && touch a && git add a && {commit}")
+    with workers(cluster, keys, tmp_path, MOCK):
+        assert "nested repository" in cluster.wait_for(submit(cluster, origin))["error_details"]["message"]
+
+
 def test_neither_a_rejected_patch_nor_another_server_gets_a_push(cluster, vendor, keys, origin, tmp_path):
     vendor.respond = Script(MOCK, "echo 'TAX = 0' > prices.py")
     with workers(cluster, keys, tmp_path, MOCK):

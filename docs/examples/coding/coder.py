@@ -35,6 +35,8 @@ def create_patch(ctx: amas.Context, base: str) -> amas.File:
     patch = git(ctx.directory, "diff-index", "--cached", "--patch", "--binary", base)
     if not patch:
         raise amas.NonRetryableError("the coding agent has changed nothing; its reasons are in the task's stream")
+    if b"\nnew file mode 160000\n" in patch:
+        raise amas.NonRetryableError("the coding agent has created a nested repository, whose files a patch lacks")
     return ctx.create_file(patch, name="change.patch")
 
 

@@ -19,6 +19,9 @@ export interface DirectorySettings {
   maxFiles: number;
 }
 
+/** These have a meaning in .gitignore or in a shell. Here they would leave the paths stored that the user has excluded. */
+const UNSUPPORTED = /\*\*|^!|(^|\/)\.\.?(\/|$)/;
+
 /** Returns nothing for an agent without a directory. */
 export function directorySettings(given: boolean | DirectoryOptions | undefined): DirectorySettings | undefined {
   if (given === undefined || given === false) return undefined;
@@ -30,6 +33,13 @@ export function directorySettings(given: boolean | DirectoryOptions | undefined)
   if (unknown) throw new TypeError(`directory has no option ${unknown}; it takes exclude, maxMegabytes, maxFiles`);
   if (!Array.isArray(exclude) || exclude.some((pattern) => typeof pattern !== "string" || /^\/*$/.test(pattern))) {
     throw new TypeError('directory.exclude must be an array of patterns, such as ["node_modules"]');
+  }
+  const unsupported = exclude.find((pattern) => UNSUPPORTED.test(pattern));
+  if (unsupported) {
+    throw new TypeError(
+      `directory.exclude has "${unsupported}", but "**", a leading "!" and the names "." and ".." are not supported; ` +
+        'write ".env" for a name at any depth, or "/.env" for a path from the top',
+    );
   }
   for (const [name, value] of Object.entries({ maxMegabytes, maxFiles })) {
     if (!(typeof value === "number" && value > 0)) throw new RangeError(`directory.${name} must be a number above 0`);

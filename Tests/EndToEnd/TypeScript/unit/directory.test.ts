@@ -334,7 +334,8 @@ describe("refusals", () => {
 
   test("an agent without the option, and wrong options", async () => {
     assert.match((await runOf((ctx) => ctx.directory, false)).error, /with directory: true/);
-    for (const directory of ["yes", { exclude: "cache" }, { maxFiles: 0 }, { limit: 1 }]) {
+    const exclusions = ["cache", ["**/.env"], ["./.env"], ["!keep"]].map((exclude) => ({ exclude }));
+    for (const directory of ["yes", ...exclusions, { maxFiles: 0 }, { limit: 1 }]) {
       assert.throws(() => new Worker("test").agent("agent", () => {}, { directory }), /directory/);
     }
   });
