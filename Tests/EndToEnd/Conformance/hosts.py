@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from concurrent.futures import Future
 from typing import Any
 
+import amas
 from harness import Failure
 
 
@@ -53,7 +54,9 @@ class Host:
     def _read(self) -> None:
         for line in self._process.stdout:
             number, value, error = json.loads(line)
-            if error:
+            if error and value:
+                self._responses.pop(number).set_exception(amas.APIError(value, {"detail": error}))
+            elif error:
                 self._responses.pop(number).set_exception(Failure(error))
             else:
                 self._responses.pop(number).set_result(value)

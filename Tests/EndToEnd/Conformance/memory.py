@@ -65,12 +65,25 @@ class MemoryStream(list):
 
 
 class MemoryConversation:
-    def __init__(self, queue: MemoryQueue, agent: str, key: str) -> None:
+    def __init__(self, queue: MemoryQueue, agent: str, key: str, customer: str | None) -> None:
         self._call = queue.call
         self._name = agent, key
+        self._customer = customer
 
     def send(self, value: object, **fields: object) -> amas.Task:
-        return amas.Task(task_id=self._call("say", *self._name, value, fields))
+        return amas.Task(task_id=self._call("say", *self._name, value, fields, self._customer))
+
+    def retry(self, task_id: str | None = None) -> amas.Task:
+        return amas.Task(task_id=self._call("retry", *self._name, task_id))
+
+    def get(self) -> dict:
+        return self._call("describe", *self._name)
+
+    def set(self, revision: str, **changes: object) -> dict:
+        return self._call("set", *self._name, revision, changes)
+
+    def turns(self) -> list[dict]:
+        return self._call("turns", *self._name)
 
     def state(self) -> dict:
         return self._call("conversation", *self._name)["state"]
@@ -89,8 +102,11 @@ class MemoryClient:
     def submit(self, task_type: str, parameters: dict | None, **fields: object) -> amas.Task:
         return amas.Task(task_id=self._call("submit", task_type, parameters or {}, fields))
 
-    def conversation(self, agent: str, key: str) -> MemoryConversation:
-        return MemoryConversation(self._queue, agent, key)
+    def conversation(self, agent: str, key: str, customer: str | None = None) -> MemoryConversation:
+        return MemoryConversation(self._queue, agent, key, customer)
+
+    def erase_customer(self, customer: str) -> dict:
+        return self._call("erase", customer)
 
     def upload(self, content: bytes, name: str) -> str:
         return self._call("upload", base64.b64encode(content).decode())

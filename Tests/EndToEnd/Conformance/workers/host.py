@@ -10,6 +10,7 @@ import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
+from amas import APIError
 from amas.testing import ApprovalRequest, Environment, ReplayError, Run
 from amas.testing._export import FORMAT
 from amas.testing._transport import CLAIM_SECONDS, MemoryTransport
@@ -146,8 +147,23 @@ class Queue:
     def upload(self, content):
         return self.environment.upload(base64.b64decode(content))
 
-    def say(self, agent, key, value, fields):
-        return self.environment.conversation(agent, key).send(value, **fields).id
+    def say(self, agent, key, value, fields, customer):
+        return self.environment.conversation(agent, key, customer=customer).send(value, **fields).id
+
+    def retry(self, agent, key, task_id):
+        return self.environment.conversation(agent, key).retry(task_id).id
+
+    def describe(self, agent, key):
+        return self.environment.conversation(agent, key).get()
+
+    def set(self, agent, key, revision, changes):
+        return self.environment.conversation(agent, key).set(revision, **changes)
+
+    def turns(self, agent, key):
+        return self.environment.conversation(agent, key).turns()
+
+    def erase(self, customer):
+        return self.environment.erase_customer(customer)
 
     def conversation(self, agent, key):
         conversation = self.environment.conversation(agent, key)
@@ -193,7 +209,10 @@ class Queue:
             }
 
     def _task(self, task_id):
-        return next(task for task in self.cluster.tasks if task.id == task_id)
+        for task in self.cluster.tasks:
+            if task.id == task_id:
+                return task
+        raise APIError(404, {"type": "not_found", "detail": "task not found"})
 
     def _run(self, task_id):
         return Run(self.environment, self._task(task_id))
@@ -217,8 +236,8 @@ def execute(name, command, arguments):
 def respond(number, *request):
     try:
         line = json.dumps([number, execute(*request), None])
-    except Exception:
-        line = json.dumps([number, None, traceback.format_exc()])
+    except Exception as error:
+        line = json.dumps([number, error.status if isinstance(error, APIError) else None, traceback.format_exc()])
     with output_lock:
         print(line, flush=True)
 

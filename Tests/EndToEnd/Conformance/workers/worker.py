@@ -47,6 +47,8 @@ def create_worker(settings, version=None):
     for name in settings["agents"]:
         function, definition = AGENTS[name]
         children = {"child_task_types": settings["child_task_types"]} if name in ("deadline", "parent") else {}
+        if name in ("errand", "visitor"):
+            children = {"conversation_agents": [f"{worker.queue}_keeper", f"{worker.queue}_visitor"]}
         bound = functools.update_wrapper(functools.partial(run, function), function)
         worker.agent(f"{worker.queue}_{name}", **definition, **children)(bound)
     return worker
@@ -327,6 +329,81 @@ async def chat(ctx):
         await ctx.aspawn(child_type, {"label": "job", "reports": True}, title=ctx.title, detached=True)
     unfinished = [turn.checkpoints["reply"] for turn in ctx.unfinished_turns]
     return {"turn": ctx.turn, "history": await ctx.history.alast(1000), "unfinished": unfinished}
+
+
+@agent(conversation=True)
+async def keeper(ctx):
+    if ctx.message == "hold":
+        await ctx.areceive("go")
+    if ctx.message == "approve":
+        await ctx.aapproval("go")
+    if ctx.message == "flaky" and not ctx.unfinished_turns:
+        raise amas.NonRetryableError("the turn fails")
+    ctx.state["notes"] = [*ctx.state.get("notes", []), ctx.message]
+    ctx.history.append(ctx.message)
+    return {
+        "notes": ctx.state["notes"],
+        "history": await ctx.history.alast(1000),
+        "customer": ctx.customer,
+        "sender": ctx.sender,
+        "context": ctx.message_context,
+        "unfinished": [turn.task_id for turn in ctx.unfinished_turns],
+    }
+
+
+async def consult(ctx, calls):
+    async def outcome_of(call):
+        agent_id = f"{ctx.agent.rpartition('_')[0]}_{call['agent']}"
+        other = ctx.conversation(agent_id, call["key"], shared=call.get("shared", False))
+        try:
+            if call["verb"] == "state":
+                return await other.astate()
+            if call["verb"] == "send":
+                return await other.asend(call["value"], title=ctx.title)
+            return await other.aask(call["value"], timeout=call.get("timeout", 300), title=ctx.title)
+        except amas.NonRetryableError:
+            return "refused"
+        except amas.TaskFailed:
+            return "failed"
+        except TimeoutError:
+            return "timeout"
+
+    outcomes = [await mark(ctx, call["label"], await outcome_of(call)) for call in calls]
+    return {"customer": ctx.customer, "outcomes": outcomes}
+
+
+@agent(conversation=True)
+async def visitor(ctx):
+    return await consult(ctx, ctx.message)
+
+
+@agent()
+async def errand(ctx):
+    return await consult(ctx, ctx.parameters["calls"])
+
+
+@agent(conversation=True)
+async def pilot(ctx):
+    handled = [ctx.message]
+    await effect(ctx, "work", ctx.message)
+    for label in ("first", "second") if ctx.message in ("take", "fail", "ignore") else ():
+        await ctx.areceive("go")
+        if ctx.message != "ignore":
+            handled += await mark(ctx, label, await ctx.anew_messages())
+    if ctx.message == "fail":
+        raise amas.NonRetryableError("the turn fails")
+    ctx.history.extend(handled)
+    return handled
+
+
+@agent()
+async def narrator(ctx):
+    ctx.emit_reasoning("thinking")
+    ctx.emit_source("https://example.com/a", "A")
+    ctx.emit_source("https://example.com/b")
+    ctx.emit_data("order", {"status": "open"}, id="7")
+    ctx.emit_data("order", {"status": await effect(ctx, "work")}, id="7")
+    ctx.emit_data("hint", None)
 
 
 @agent(replay_model_calls=True)
