@@ -9,6 +9,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         case apply([Entry])
         /// A snapshot that came from the leader, durable and marked in the log.
         case install(SnapshotStore.Stored)
+        case purge(Purger.Report)
     }
 
     struct Callbacks: Sendable {
@@ -24,14 +25,14 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
     private let thread: ServerThread
 
     init(
-        machine: Machine, restored: SnapshotDescriptor, crashes: CrashGuard, store: SnapshotStore, limits: ServerLimits,
-        logger: Logger, callbacks: Callbacks
+        machine: Machine, restored: SnapshotDescriptor, crashes: CrashGuard, store: SnapshotStore, purger: Purger,
+        limits: ServerLimits, logger: Logger, callbacks: Callbacks
     ) {
         let requests = requests
         thread = ServerThread(name: "amas-apply") {
             var worker = Worker(
-                machine: machine, covered: restored, crashes: crashes, store: store, limits: limits, logger: logger,
-                callbacks: callbacks)
+                machine: machine, covered: restored, crashes: crashes, store: store, purger: purger, limits: limits,
+                logger: logger, callbacks: callbacks, reportPurge: { requests.post(.purge($0)) })
             crashes.watchThisThread()
             while let batch = requests.take(until: worker.nextSnapshotCheck) {
                 if batch.isEmpty { worker.snapshotIfDue() }
@@ -60,7 +61,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         for request in requests {
             switch request {
             case .apply(let entries): run.append(contentsOf: entries)
-            case .install:
+            case .install, .purge:
                 if !run.isEmpty { merged.append(.apply(run)) }
                 run = []
                 merged.append(request)
@@ -85,13 +86,17 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         let logger: Logger
         let callbacks: Callbacks
         private var schedule: SnapshotSchedule
+        private let purger: Purger
+        private let reportPurge: @Sendable (Purger.Report) -> Void
+        private var purges: PurgeSchedule
         /// The size of each snapshot that was written, 0 where that failed, and how long it took.
         private let writing = Mailbox<(size: Int, milliseconds: UInt64)>()
         private var isWriting = false
 
         init(
-            machine: Machine, covered: SnapshotDescriptor, crashes: CrashGuard, store: SnapshotStore,
-            limits: ServerLimits, logger: Logger, callbacks: Callbacks
+            machine: Machine, covered: SnapshotDescriptor, crashes: CrashGuard, store: SnapshotStore, purger: Purger,
+            limits: ServerLimits, logger: Logger, callbacks: Callbacks,
+            reportPurge: @escaping @Sendable (Purger.Report) -> Void
         ) {
             self.machine = machine
             self.covered = covered
@@ -99,7 +104,11 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             self.store = store
             self.logger = logger
             self.callbacks = callbacks
+            self.purger = purger
+            self.reportPurge = reportPurge
             schedule = SnapshotSchedule(limits: limits, now: .now)
+            purges = PurgeSchedule(limits: limits, purged: purger.readProgress())
+            purges.recordErasure(at: machine.lastErasureIndex, isOfUnknownAge: true, now: .now)
         }
 
         /// Returns false once nothing more may be applied.
@@ -113,8 +122,25 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             case .install(let stored):
                 waitForSnapshot()
                 guard install(stored) else { return false }
+            case .purge(let report):
+                record(report)
+                snapshotIfDue()
             }
             return true
+        }
+
+        private mutating func record(_ report: Purger.Report) {
+            switch report {
+            case .segmentStarted(let last): purges.recordSegmentStarted(after: last, now: .now)
+            case .finished:
+                purges.recordFinished()
+                logger.info("purged deleted content from the data directory")
+            case .failed(let reason):
+                purges.recordFailed(now: .now)
+                logger.warning(
+                    "cannot purge deleted content from the data directory; the node will retry",
+                    metadata: ["reason": "\(reason)"])
+            }
         }
 
         private mutating func apply(_ entries: [Entry]) -> Bool {
@@ -140,6 +166,8 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             let cpuMicroseconds = threadCPUMicroseconds() - cpuStart
             schedule.recordApplied(entries: entries.count, bytes: bytes, cpuMicroseconds: cpuMicroseconds)
             covered.position = LogPosition(index: last.index, term: last.term)
+            let isReplay = entries[0].index <= purger.recoveredIndex
+            purges.recordErasure(at: machine.lastErasureIndex, isOfUnknownAge: isReplay, now: start)
             callbacks.applied(last.index, microseconds)
             // Whoever has an outcome finds it among what is applied.
             callbacks.completed(completions)
@@ -148,8 +176,11 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
 
         /// Nil unless a snapshot can become due without a further entry.
         var nextSnapshotCheck: MonotonicTime? {
-            guard schedule.holdsMuchMemory(payloadBytes: store.payloads.residentBytes) else { return nil }
-            return MonotonicTime.now.adding(milliseconds: 1_000)
+            let soon = MonotonicTime.now.adding(milliseconds: 1_000)
+            // A purge waits for the snapshot that is being written, whose end does not wake this thread.
+            let purge = isWriting ? purges.nextCheck.map { _ in soon } : purges.nextCheck
+            guard schedule.holdsMuchMemory(payloadBytes: store.payloads.residentBytes) else { return purge }
+            return min(soon, purge ?? soon)
         }
 
         /// The image is immutable: it is written beside while entries go on being applied.
@@ -159,26 +190,41 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                 isWriting = false
                 schedule.recordWritten(size: written.size, milliseconds: written.milliseconds, now: now)
             }
-            guard !isWriting, schedule.isDue(payloadBytes: store.payloads.residentBytes, now: now) else { return }
+            guard !isWriting else { return }
+            switch purges.nextAction(applied: covered.position.index, now: now) {
+            case .startSegment: purger.startSegment(applied: covered.position.index, report: reportPurge)
+            case .snapshot(let index): startSnapshot(purging: index, now: now)
+            case nil:
+                guard schedule.isDue(payloadBytes: store.payloads.residentBytes, now: now) else { return }
+                startSnapshot(purging: nil, now: now)
+            }
+        }
+
+        /// - Parameter purging: the entry that a purge covers, which continues once this snapshot is in force.
+        private mutating func startSnapshot(purging: LogIndex?, now: MonotonicTime) {
             schedule.reset()
             isWriting = true
             let (image, descriptor, mark) = (machine.image(), covered, store.payloads.mark())
             let (store, writing, logger, callbacks) = (store, writing, logger, callbacks)
-            _ = ServerThread(name: "amas-snapshot") {
+            _ = ServerThread(name: "amas-snapshot") { [purger, reportPurge] in
                 // Requests come first. On Linux this affects only the calling thread.
                 setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
-                var size = 0
+                var stored: SnapshotStore.Stored?
                 do {
-                    if let stored = try store.save(descriptor, image: image, mark: mark) {
-                        size = stored.body.count
-                        callbacks.snapshotSaved(stored)
-                    }
+                    stored = try store.save(descriptor, image: image, mark: mark)
+                    if let stored { callbacks.snapshotSaved(stored) }
                 } catch {
                     // Without it the log only grows; the next one tries again.
                     logger.error("cannot write a snapshot", metadata: ["error": "\(error)"])
                     callbacks.snapshotFailed(.save)
                 }
-                writing.post((size, MonotonicTime.now.milliseconds(since: now)))
+                let milliseconds = MonotonicTime.now.milliseconds(since: now)
+                if let purging, let stored {
+                    purger.removeFiles(before: stored, covering: purging, report: reportPurge)
+                } else if purging != nil {
+                    reportPurge(.failed(reason: "no snapshot was saved"))
+                }
+                writing.post((stored?.body.count ?? 0, milliseconds))
             }
         }
 
@@ -197,6 +243,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             }
             covered = stored.descriptor
             schedule.reset()
+            purges.recordErasure(at: machine.lastErasureIndex, isOfUnknownAge: true, now: .now)
             callbacks.installed(stored.descriptor, machine.clusterTimeMicroseconds)
             return true
         }

@@ -16,6 +16,10 @@ final class LogWriter: Sendable {
         case compact(LogPosition, snapshot: LogPosition)
         /// The next segment, or why there is none.
         case spare(Result<PreparedSpare, WriteAheadLogError>)
+        /// Continues in a new segment, and reports the last entry of the older ones; nil if no spare is ready.
+        case startSegment(@Sendable (LogIndex?) -> Void)
+        /// Runs once the earlier requests are durable.
+        case call(@Sendable () -> Void)
     }
 
     /// Called on the log's thread.
@@ -78,6 +82,7 @@ private struct Writer {
         /// Then the token is durable.
         case write(ArraySlice<LogRecord>, WriteToken?)
         case compact(LogPosition)
+        case startSegment(@Sendable (LogIndex?) -> Void)
         case call(@Sendable () -> Void)
     }
 
@@ -128,6 +133,12 @@ private struct Writer {
             endWrite()
             steps.append(.compact(position))
         case .spare(let result): takeSpare(result)
+        case .startSegment(let report):
+            endWrite()
+            steps.append(.startSegment(report))
+        case .call(let call):
+            endWrite()
+            steps.append(.call(call))
         }
     }
 
@@ -176,6 +187,7 @@ private struct Writer {
             if let token { callbacks.persisted(token) }
         case .compact(let position):
             _ = try log.compact(through: .init(index: position.index.rawValue, term: position.term.rawValue))
+        case .startSegment(let report): report(try log.startSegmentEarly() ? LogIndex(log.lastIndex) : nil)
         case .call(let call): call()
         }
     }

@@ -76,9 +76,20 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
             callbacks: .init(
                 persisted: { mailbox.postAndHandle(.persisted($0)) }, synced: callbacks.logSynced,
                 spaceChanged: { mailbox.post(.space($0)) }, failed: callbacks.failed))
+        receiver = SnapshotReceiver(
+            store: recovery.store, logger: logger,
+            callbacks: .init(
+                answer: { transport.send($0.encoded(), kind: .snapshotReceipt, to: $1) },
+                received: {
+                    callbacks.snapshot(.receive, true)
+                    mailbox.post(.snapshotReceived($0, from: $1, leaderTerm: $2))
+                },
+                failed: { callbacks.snapshot(.receive, false) }))
+        let purger = Purger(
+            store: recovery.store, writer: writer, receiver: receiver, recoveredIndex: recovery.lastPosition.index)
         applier = Applier(
             machine: machine, restored: recovery.restored.snapshot, crashes: recovery.crashes, store: recovery.store,
-            limits: limits, logger: logger,
+            purger: purger, limits: limits, logger: logger,
             callbacks: .init(
                 completed: { completions in
                     for completion in completions where completion.session == session {
@@ -109,15 +120,6 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
                 callbacks.snapshot(.send, $1)
                 mailbox.post(.snapshotSent($0, succeeded: $1))
             })
-        receiver = SnapshotReceiver(
-            store: recovery.store, logger: logger,
-            callbacks: .init(
-                answer: { transport.send($0.encoded(), kind: .snapshotReceipt, to: $1) },
-                received: {
-                    callbacks.snapshot(.receive, true)
-                    mailbox.post(.snapshotReceived($0, from: $1, leaderTerm: $2))
-                },
-                failed: { callbacks.snapshot(.receive, false) }))
         var ports = Self.ports(
             transport: transport, writer: writer, applier: applier,
             recognized: { machine.recognized(asking: identity.node, identity.incarnation) }, sender: sender,

@@ -33,6 +33,8 @@ public protocol ReplicatedStateMachine: AnyObject, Sendable {
     var progress: UInt64 { get }
     /// The time of the last applied command; the leader's clock goes on from here.
     var clusterTimeMicroseconds: UInt64 { get }
+    /// The last applied entry that has removed content which must also leave the disk; zero if none has.
+    var lastErasureIndex: LogIndex { get }
 }
 
 extension ReplicatedStateMachine {
@@ -42,6 +44,7 @@ extension ReplicatedStateMachine {
     public func recognized(asking own: NodeID, _ folder: Incarnation) -> Set<NodeID>? { nil }
     public var generation: UInt16 { 0 }
     public var progress: UInt64 { 0 }
+    public var lastErasureIndex: LogIndex { .zero }
     public func skip(_ entry: Entry) {}
 }
 

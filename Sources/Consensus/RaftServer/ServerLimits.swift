@@ -28,6 +28,8 @@ public struct ServerLimits: Sendable {
     public var snapshotAfterApplyMilliseconds: UInt64 = 3_000
     /// A tenth of those entries is enough after this long, if writing snapshots stays at about 3 % of the time.
     public var snapshotAfterMilliseconds: UInt64 = 30_000
+    /// The longest time between applying an erasure and the removal of the files that have the erased bytes.
+    public var purgeMilliseconds: UInt64 = 3_600_000
     /// Kept in the log behind a snapshot, and in memory, so that a member that lags a little needs no snapshot. Whichever is
     /// less, and a tenth of it while no member lags.
     public var retainedEntries: UInt64 = 20_000

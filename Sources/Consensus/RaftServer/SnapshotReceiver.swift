@@ -1,3 +1,4 @@
+import Glibc
 import Logging
 import Raft
 import WriteAheadLog
@@ -16,6 +17,7 @@ final class SnapshotReceiver: Sendable {
     private enum Request: Sendable {
         case chunk(SnapshotChunk, NodeID)
         case release
+        case discard(through: LogIndex, done: @Sendable () -> Void)
     }
 
     private let requests = Mailbox<Request>()
@@ -32,6 +34,11 @@ final class SnapshotReceiver: Sendable {
                     case .release:
                         isOccupied = false
                         store.payloads.release()
+                        // The file is still here if it was not wanted.
+                        unlink(store.receivingPath)
+                    case .discard(let index, let done):
+                        if !isOccupied { assembly.discard(through: index) }
+                        done()
                     case .chunk(let chunk, let peer):
                         guard !isOccupied else { continue }
                         do {
@@ -60,6 +67,11 @@ final class SnapshotReceiver: Sendable {
     /// The file that was received has its place, or is not wanted: the next one may come.
     func release() {
         requests.post(.release)
+    }
+
+    /// Drops an incomplete snapshot that ends at or before `index`, which is applied, and then calls `done`.
+    func discardTransfer(through index: LogIndex, done: @escaping @Sendable () -> Void) {
+        requests.post(.discard(through: index, done: done))
     }
 
     /// Blocks until the chunk at hand is written.
@@ -153,6 +165,13 @@ struct SnapshotAssembly {
         try intake.keep()
         stage = .none
         return Progress(length: fileLength + stored.manifest.byteCount, complete: stored)
+    }
+
+    mutating func discard(through index: LogIndex) {
+        guard position.index <= index else { return }
+        // A failure removes the incomplete payload file.
+        try? giveUp()
+        unlink(store.receivingPath)
     }
 
     /// Nothing more of this snapshot is expected; the payloads that have come are of use to the next one.

@@ -23,6 +23,19 @@ extension DurableLog {
         position = FramePosition(startOf: header)
     }
 
+    /// Continues in a new segment, so that `compact` can delete all that was written so far. Returns false and changes
+    /// nothing if no spare is ready, because appends must not wait for disk space on its account.
+    public func startSegmentEarly() throws(WriteAheadLogError) -> Bool {
+        if let failure { throw failure }
+        guard position.offset > UInt64(Segment.headerBytes) else { return true }
+        guard spare != nil else { return false }
+        try startSegment()
+        return true
+    }
+
+    /// The index of the last durable entry.
+    public var lastIndex: UInt64 { durable.lastIndex }
+
     /// The spare, or one that is filled now, while the caller waits.
     private func takeSpare() throws(WriteAheadLogError) -> PreparedSpare {
         if let spare {

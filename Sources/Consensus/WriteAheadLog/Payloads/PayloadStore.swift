@@ -238,18 +238,53 @@ public final class PayloadStore: Sendable {
     /// disk; what cannot be removed goes at another time.
     public func collect(keeping manifest: PayloadManifest, of index: UInt64) {
         let (storage, dead) = state.withLock { state -> ((any LogStorage)?, [PayloadSegment]) in
-            if let held = state.held, held > index { return (nil, []) }
+            if state.isHeld(beyond: index) { return (nil, []) }
             let live = Set(manifest.entries.compactMap { state.places[$0.id]?.segment.sequence })
             let dead = state.segments.filter { !live.contains($0.sequence) }
-            state.segments.removeAll { !live.contains($0.sequence) }
-            for segment in dead {
-                for entry in segment.entries where state.places[entry.id]?.segment === segment {
-                    state.places[entry.id] = nil
-                }
-            }
+            for segment in dead { state.remove(segment) }
             return (state.storage, dead)
         }
         for segment in dead { try? storage?.remove(segment.name) }
+    }
+
+    /// Like `collect`, but leaves no other payload on the disk: it rewrites each segment that has one, and needs free
+    /// space for one segment at a time. Blocks on the disk.
+    ///
+    /// - Returns: false if it has stopped because a newer snapshot is being received.
+    public func purge(keeping manifest: PayloadManifest, of index: UInt64) throws(PayloadStoreError) -> Bool {
+        let (places, segments) = state.withLock { ($0.places, $0.segments) }
+        let needed = Dictionary(grouping: manifest.entries.compactMap { places[$0.id] }, by: \.segment.sequence)
+        let storage = try openStorage()
+        for segment in segments {
+            let kept = needed[segment.sequence] ?? []
+            guard kept.count < segment.entries.count else { continue }
+            try copyToNewSegment(kept)
+            let isRemovable = state.withLock { state in
+                if state.isHeld(beyond: index) { return false }
+                state.remove(segment)
+                return true
+            }
+            guard isRemovable else { return false }
+            do throws(StorageError) {
+                try storage.removeIfPresent(segment.name)
+            } catch {
+                // The next purge must find the file again.
+                state.withLock { $0.segments.append(segment) }
+                throw .storage(error)
+            }
+        }
+        return true
+    }
+
+    private func copyToNewSegment(_ places: [Place]) throws(PayloadStoreError) {
+        var sink = SegmentSink(store: self, temporaryName: Self.writingName)
+        do throws(PayloadStoreError) {
+            for place in places { try sink.append(place.entry.id, try read(place)) }
+            try sink.finish()
+        } catch {
+            sink.abandon()
+            throw error
+        }
     }
 
     // MARK: For the intake
@@ -277,6 +312,13 @@ public final class PayloadStore: Sendable {
 }
 
 extension PayloadStore.State {
+    fileprivate func isHeld(beyond index: UInt64) -> Bool { held.map { $0 > index } ?? false }
+
+    fileprivate mutating func remove(_ segment: PayloadSegment) {
+        segments.removeAll { $0 === segment }
+        for entry in segment.entries where places[entry.id]?.segment === segment { places[entry.id] = nil }
+    }
+
     fileprivate mutating func add(_ segment: PayloadSegment) {
         segments.append(segment)
         for (number, entry) in segment.entries.enumerated() {

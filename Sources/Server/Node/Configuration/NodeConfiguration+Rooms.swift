@@ -34,6 +34,7 @@ extension NodeConfiguration {
         server.limits.snapshotBytesPerSecond = snapshotBytesPerSecond
         (server.limits.retainedEntries, server.limits.snapshotAfterEntries) = (logEntries, logEntries)
         (server.limits.retainedBytes, server.limits.snapshotAfterBytes) = (logBytes, logBytes)
+        server.limits.purgeMilliseconds = purgeSeconds * 1_000
         // An operator who allows more entries between snapshots accepts a longer replay.
         server.limits.snapshotAfterApplyMilliseconds *= max(1, logEntries / ServerLimits().snapshotAfterEntries)
         return server

@@ -108,6 +108,15 @@ public struct Setting: Sendable {
                 """
         ),
         Setting(
+            key: "cluster.purge_seconds", kind: .integer(4...31_536_000),
+            standard: "\(ServerLimits().purgeMilliseconds / 1_000)",
+            meaning:
+                """
+                Longest time for which this node's Raft log, snapshots and payload files keep a deleted task or \
+                conversation. Deletions cause about two snapshots in this time at most.
+                """
+        ),
+        Setting(
             key: "cluster.compat_version", kind: .integer(1...Int(Version.machine)), standard: "\(Version.machine)",
             meaning:
                 "Highest state machine version this node uses. Set the previous version to keep rollback possible."
