@@ -2,6 +2,7 @@
 
 from ._checkpoints.directory.options import Directory
 from ._conversations.history import History
+from ._conversations.others import OtherConversation
 from ._conversations.turn import UnfinishedTurn
 from ._operations import Selected
 from ._values.files import File
@@ -44,6 +45,7 @@ __all__ = [
     "History",
     "Interrupted",
     "NonRetryableError",
+    "OtherConversation",
     "OutcomeUnknown",
     "Rejected",
     "Result",

@@ -63,6 +63,9 @@ class AsyncConversation:
 
     send = _awaitable(Conversation.send)
     ask = _awaitable(Conversation.ask)
+    retry = _awaitable(Conversation.retry)
+    get = _awaitable(Conversation.get)
+    set = _awaitable(Conversation.set)
     token = _awaitable(Conversation.token)
     revoke_tokens = _awaitable(Conversation.revoke_tokens)
     state = _awaitable(Conversation.state)
@@ -124,12 +127,13 @@ class AsyncClient:
     upload = _awaitable(Client.upload)
     create_file = _awaitable(Client.create_file)
     download = _awaitable(Client.download)
+    erase_customer = _awaitable(Client.erase_customer)
 
     def conversation(
-        self, agent: str, key: str, *, team: str | None = None, user: str | None = None
+        self, agent: str, key: str, *, team: str | None = None, user: str | None = None, customer: str | None = None
     ) -> AsyncConversation:
         """`Client.conversation` with coroutines. It sends no request, and is not awaited."""
-        return AsyncConversation(self._blocking.conversation(agent, key, team=team, user=user))
+        return AsyncConversation(self._blocking.conversation(agent, key, team=team, user=user, customer=customer))
 
     def stream(self, task_id: str, offset: int = 0) -> AsyncStream:
         """`Client.stream` for `async for`."""

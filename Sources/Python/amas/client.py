@@ -10,13 +10,13 @@ import time
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Literal
-from urllib.parse import urlencode
 
-from ._client import backtests, conversations, events, messages, scores, stored_data, uploads
+from ._client import backtests, conversations, customers, events, messages, scores, stored_data, uploads
 from ._client import files as stored_files
 from ._client.base import FINISHED as FINISHED
-from ._client.base import REQUEST_SECONDS, SHORTEST_POLL_SECONDS, UPLOAD_SECONDS, task_path
+from ._client.base import REQUEST_SECONDS, SHORTEST_POLL_SECONDS, UPLOAD_SECONDS, task_path, with_query
 from ._client.conversations import check_conversation_key as check_conversation_key
+from ._client.customers import customer_field, customer_query
 from ._transport.endpoints import within
 from ._transport.new_files import Attachment
 from ._values.encoding import encode
@@ -27,7 +27,7 @@ LONG_POLL_SECONDS: int = 10
 # A move waits for a worker's dry replay.
 MOVE_SECONDS: float = 90
 TASKS_PER_PAGE: int = 100
-IfBusy = Literal["queue", "reject", "interrupt"]
+IfBusy = Literal["queue", "reject", "interrupt", "steer"]
 
 
 class Task(dict[str, Any]):
@@ -83,6 +83,11 @@ class Task(dict[str, Any]):
         return [file_of(reference, self._store) for reference in self.get("files") or ()]
 
     @property
+    def taken_by(self) -> str | None:
+        """The ID of the turn that has taken this steered message and has completed. That turn has the result."""
+        return (self.get("execution_metadata") or {}).get("taken_by")
+
+    @property
     def _has_file(self) -> bool:
         return bool((self.get("result") or {}).get("data_file"))
 
@@ -94,7 +99,7 @@ class Task(dict[str, Any]):
 
 
 class TaskFailed(Error):
-    """The task of `Client.run` or `Conversation.ask` failed or was cancelled."""
+    """The task of `Client.run` or of an `ask` failed or was cancelled."""
 
     def __init__(self, task: Task) -> None:
         super().__init__(task)
@@ -106,6 +111,7 @@ class TaskFailed(Error):
 
 class Client(
     backtests.Client,
+    customers.Client,
     events.Client,
     stored_files.Client,
     messages.Client,
@@ -135,6 +141,7 @@ class Client(
         *,
         files: Iterable[Attachment] | None = None,
         idempotency_key: str | None = None,
+        customer: str | None = None,
         **fields: object,
     ) -> Task:
         """Creates a task once, however often the request is repeated.
@@ -145,9 +152,10 @@ class Client(
             files: The agent's `ctx.files`. Each is a path, a `File`, `upload:ID`, `(name, content)` or
                 `(name, content, media_type)`. The content is bytes or a path.
             idempotency_key: With the same key, a later call returns the same task.
+            customer: The agent's `ctx.customer`. The task, its children and its files are erased with that customer.
             fields: The other fields of POST /api/v1/tasks.
         """
-        fields |= self._attach("/files", files)
+        fields |= self._belongings(files, customer, fields.get("team"))
         return self._submit(task_type, parameters, fields, idempotency_key, wait=0)
 
     def run(
@@ -159,31 +167,37 @@ class Client(
         files: Iterable[Attachment] | None = None,
         timeout: float = math.inf,
         idempotency_key: str | None = None,
+        customer: str | None = None,
         **fields: object,
     ) -> Task:
         """Submits a task as `submit` does, and waits for it. Raises `TaskFailed` unless it completes."""
         deadline = time.monotonic() + timeout
-        fields |= self._attach("/files", files)
+        fields |= self._belongings(files, customer, fields.get("team"))
         task = self._submit(task_type, parameters, fields, idempotency_key, wait=_poll_seconds(deadline))
         return self._completed(task, deadline)
 
-    def conversation(self, agent: str, key: str, *, team: str | None = None, user: str | None = None) -> "Conversation":
-        """The caller's conversation with this key, or that of a team or another user. Its first message creates it."""
-        return Conversation(self, agent, key, team, user)
+    def conversation(
+        self, agent: str, key: str, *, team: str | None = None, user: str | None = None, customer: str | None = None
+    ) -> "Conversation":
+        """The caller's conversation with this key, or that of a team or another user. Its first message creates it.
+
+        `customer` labels its messages, files and tokens. A conversation keeps its first label, and refuses another.
+        """
+        return Conversation(self, agent, key, team, user, customer)
 
     def get(self, task_id: str) -> Task:
         """Returns the task as it is now, without waiting for it to finish."""
         return self._get(task_id, wait=0)
 
     def tasks(self, /, *, tags: Iterable[str] = (), limit: int = 100, **filters: object) -> list[Task]:
-        """The newest tasks that have all the `tags`. `filters` are those of GET /api/v1/tasks, such as `agent`."""
+        """The newest tasks that have all the `tags`. `filters` are those of GET /api/v1/tasks, such as `customer`."""
         query = {name: _query_text(value) for name, value in filters.items() if value is not None}
         if wanted := ",".join([tags] if isinstance(tags, str) else tags):
             query["tag"] = wanted
         tasks: list[Task] = []
         while len(tasks) < limit:
             count = min(limit - len(tasks), TASKS_PER_PAGE)
-            page = self._read(f"/tasks?{urlencode({'consistency': 'strong', 'limit': count, **query})}")
+            page = self._read(with_query("/tasks", **{"consistency": "strong", "limit": count, **query}))
             tasks += map(self._task_of, page["tasks"])
             if not page["next_cursor"]:
                 break
@@ -282,6 +296,11 @@ class Client(
         retry = within(self._retry_seconds)
         return dict(self._transport.call("POST", f"{task_path(task_id)}/move", body, timeout=MOVE_SECONDS, retry=retry))
 
+    def _belongings(self, files: Iterable[Attachment] | None, customer: str | None, team: object) -> dict[str, object]:
+        """The members `files` and `customer` of a task. The files get the label too."""
+        query = {} if customer is None else customer_query(customer, team)
+        return {**customer_field(customer), **self._attach(with_query("/files", **query), files)}
+
     def _submit(
         self,
         task_type: str,
@@ -342,6 +361,7 @@ class Conversation(conversations.Conversation):
         *,
         files: Iterable[Attachment] | None = None,
         if_busy: IfBusy = "queue",
+        context: object = None,
         idempotency_key: str | None = None,
         **fields: object,
     ) -> Task:
@@ -350,12 +370,13 @@ class Conversation(conversations.Conversation):
         Args:
             value: The agent's `ctx.message`.
             files: The agent's `ctx.files`, as for `Client.submit`. They belong to the conversation.
-            if_busy: What happens if an earlier turn has not finished.
+            if_busy: What happens if an earlier turn has not finished. "steer" offers the message to that turn.
+            context: The agent's `ctx.message_context`, such as the page that the user sees. It is any JSON.
             idempotency_key: With the same key, a later call returns the same turn.
             fields: A task's optional fields.
         """
-        fields |= self._client._attach(self._path("/files"), files)
-        return self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, wait=0)
+        message = self._message(files, context, {"value": value, "if_busy": if_busy, **fields})
+        return self._send(message, idempotency_key, wait=0)
 
     def ask(
         self,
@@ -365,14 +386,37 @@ class Conversation(conversations.Conversation):
         files: Iterable[Attachment] | None = None,
         timeout: float = math.inf,
         if_busy: IfBusy = "queue",
+        context: object = None,
         idempotency_key: str | None = None,
         **fields: object,
     ) -> Any:
-        """Sends a message, and returns what the agent returns. Raises `TaskFailed` unless the turn completes."""
+        """Sends a message, and returns what the agent returns. Raises `TaskFailed` unless the turn completes.
+
+        For a steered message that the running turn has taken, it returns that turn's result.
+        """
         deadline = time.monotonic() + timeout
-        fields |= self._client._attach(self._path("/files"), files)
-        task = self._send({"value": value, "if_busy": if_busy, **fields}, idempotency_key, _poll_seconds(deadline))
-        return self._client._completed(task, deadline).data
+        message = self._message(files, context, {"value": value, "if_busy": if_busy, **fields})
+        task = self._client._completed(self._send(message, idempotency_key, _poll_seconds(deadline)), deadline)
+        return (self._client.get(task.taken_by) if task.taken_by else task).data
+
+    def retry(self, task_id: str | None = None) -> Task:
+        """Starts a new turn with the message of a failed or cancelled one, and returns its task at once.
+
+        It raises `APIError` with the status 409 if that turn or a later one has completed.
+
+        Args:
+            task_id: The default is the newest turn. With the same ID, a later call returns the same new turn.
+        """
+        if task_id is None:
+            # Without the ID, a repeated request could retry the new turn.
+            task_id = next((turn["task_id"] for turn in self.turns(1)), None)
+        body = encode({} if task_id is None else {"task_id": task_id})
+        return self._client._call("POST", self._path("/retry"), body, {}, wait=0)
+
+    def _message(self, files: Iterable[Attachment] | None, context: object, fields: dict[str, Any]) -> dict[str, Any]:
+        label = self._label | customer_field(fields.pop("customer", None))
+        message = fields | label | self._client._attach(self._path("/files", **label), files)
+        return message if context is None else message | {"context": context}
 
     def _send(self, message: dict[str, object], key: str | None, wait: int) -> Task:
         headers = {"Idempotency-Key": key or uuid.uuid4().hex}

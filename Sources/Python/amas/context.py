@@ -25,10 +25,12 @@ from ._checkpoints.patches import Patches
 from ._checkpoints.scopes import Scope
 from ._checkpoints.steps import Steps
 from ._conversations.history import History
+from ._conversations.others import OtherConversation
 from ._conversations.state import check_writable
 from ._conversations.turn import Turn, UnfinishedTurn
 from ._digests.fingerprint import Opaque
 from ._operations import Selected
+from ._output import chat_items
 from ._replay import cancellation
 from ._replay.current import Inside, current_branch, is_on_event_loop
 from ._replay.paths import UNKNOWN
@@ -84,6 +86,8 @@ class Context(Opaque):
         self.task_type: str = job["task_type"]
         self.target: str | None = job["target"]
         self.created_by: str = job["created_by"]
+        # The application's label of the task or of its conversation. The holder of a token cannot choose it.
+        self.customer: str | None = job.get("customer")
         self.parameters: dict[str, Any] = restore_files(job["parameters"])
         self.inputs: dict[str, Any] = restore_files(job["inputs"])
         self.prompt: str = job["prompt"]
@@ -98,6 +102,8 @@ class Context(Opaque):
         self._read_only_tools: frozenset[str] = frozenset()
         self._read_only_nodes: frozenset[str] = frozenset()
         self._once_tools: frozenset[str] = frozenset()
+        # Whether the adapters take steered messages.
+        self._has_steering: bool = False
         # The arguments by which a backtest finds the record of a tool's call.
         self._tool_keys: Mapping[str, Iterable[str]] = {}
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
@@ -108,6 +114,11 @@ class Context(Opaque):
     def message(self) -> Any:
         """The JSON value that has started this turn of a conversation."""
         return self._require_turn().message
+
+    @property
+    def message_context(self) -> Any:
+        """The JSON that came with the message, such as the page that the user sees, or None. It is untrusted."""
+        return self._require_turn().context
 
     @property
     def sender(self) -> str:
@@ -147,6 +158,30 @@ class Context(Opaque):
     def unfinished_turns(self) -> list[UnfinishedTurn]:
         """The turns that have failed or were cancelled since the last completed one, oldest first."""
         return self._require_turn().unfinished
+
+    def new_messages(self) -> list[Any]:
+        """Takes the messages that were sent with `if_busy="steer"` during this turn, oldest first, as a checkpoint.
+
+        It does not wait. If this turn completes, they count as handled; otherwise each becomes a turn.
+        """
+        self._check_taking()
+        return self._operations.run(operations.new_messages(), _caller(1))
+
+    def anew_messages(self) -> Coroutine[Any, Any, list[Any]]:
+        """`new_messages` for `await`. Do not cancel it: it may have taken messages by then."""
+        self._check_taking()
+        return self._operations.run_async(operations.new_messages(), _caller(1))
+
+    def conversation(self, agent: str, key: str, *, shared: bool = False) -> OtherConversation:
+        """Another conversation of this task's owner, which its first message creates. It sends no request.
+
+        Args:
+            agent: One of this agent's `conversation_agents`.
+            key: The conversation's key. It may come from a model, because it reaches no other customer.
+            shared: Selects a conversation without a customer. Otherwise it has this task's customer.
+        """
+        self._require_chats("ctx.conversation")
+        return OtherConversation(self._operations, agent, key, shared)
 
     def withhold_message(self) -> None:
         """Call it before a framework's run if a check of the message may finish after the model has got it.
@@ -272,6 +307,25 @@ class Context(Opaque):
         while self._attempt.stream.is_backlogged:
             await asyncio.sleep(POLL_SECONDS)
         self._attempt.stream.emit(value)
+
+    def emit_reasoning(self, text: str) -> None:
+        """Emits a piece of text that chats show as reasoning. Consecutive pieces form one block."""
+        for item in chat_items.reasoning(text):
+            self.emit(item)
+
+    def emit_source(self, url: str, title: str | None = None) -> None:
+        """Emits a link that chats show as a source of the reply."""
+        self.emit(chat_items.source(url, title))
+
+    def emit_data(self, name: str, value: object, id: str | None = None) -> None:
+        """Emits a data part for the chat's page.
+
+        Args:
+            name: Its type: 1 to 64 letters, digits, `-` and `_`.
+            value: Any JSON.
+            id: A later part with the same name and ID replaces this one.
+        """
+        self.emit(chat_items.data(name, value, id))
 
     def emitter(self) -> Callable[[object], None]:
         """Returns an `emit` for a callback that runs elsewhere. Its items belong to the calling checkpoint."""
@@ -538,6 +592,17 @@ class Context(Opaque):
                 f"this task is not a turn of a conversation; register the agent {self.agent} with conversation=True"
             )
         return self._turn
+
+    def _require_chats(self, subject: str) -> None:
+        if not self._lease.supports_chats:
+            problem = f"{subject} needs state machine version 14; finish the cluster's upgrade, and resume the task"
+            self._attempt.suspend(NonRetryableError(problem))
+
+    def _check_taking(self) -> None:
+        self._require_turn()
+        self._require_chats("ctx.new_messages")
+        if self._attempt.branch().is_in_race:
+            raise NonRetryableError("the loser of a race would drop what ctx.new_messages takes; call it outside")
 
     def _upload_or_target(self, upload: str | None) -> str:
         if upload:

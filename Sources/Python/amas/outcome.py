@@ -19,7 +19,7 @@ from ._values.conversion import to_plain_json
 from ._values.encoding import clean, encode_large
 from ._values.exceptions import from_user_code, members_of, message_of, traceback_of
 from .context import Context
-from .errors import Cancelled, Interrupted, NonRetryableError, OutcomeUnknown, RetryLater
+from .errors import Cancelled, Interrupted, NonRetryableError, OutcomeUnknown, Rejected, RetryLater
 
 ERROR_BYTES: int = 4_000
 TRACEBACK_CHARACTERS: int = 16_000
@@ -211,6 +211,8 @@ def _fail(attempt: Attempt, error: BaseException) -> None:
     }
     if (delay := _delay(decisive)) is not None:
         failure["retry_after_seconds"] = delay
+    if isinstance(decisive, Rejected) and lease.supports_chats:
+        failure["rejected"] = True
     with lease.lock:
         if isinstance(decisive, OutcomeUnknown) and attempt.caught.has_unknown_outcome(decisive.checkpoint):
             failure["outcome_unknown"] = decisive.checkpoint

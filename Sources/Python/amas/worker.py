@@ -121,6 +121,8 @@ class Worker:
         /,
         *,
         conversation: bool = ...,
+        steering: bool = ...,
+        conversation_agents: Sequence[str] = ...,
         directory: bool | Directory = ...,
         public_tools: Sequence[str] = ...,
         public_approvals: Sequence[str] = ...,
@@ -140,12 +142,16 @@ class Worker:
         """Registers a sync or async function as an agent, by default under the function's name.
 
         `definition` has further fields of POST /api/v1/agents, used if the agent does not exist yet. If it exists and
-        lacks `replay_model_calls`, `child_task_types` or `cancel_grace_seconds`, it does not run. Other differences are
-        warnings. A worker with a version uses its own `prompt` and `model`, unless an operator has overridden them.
+        lacks `replay_model_calls`, `child_task_types`, `conversation_agents` or `cancel_grace_seconds`, it does not
+        run. Other differences are warnings. A worker with a version uses its own `prompt` and `model`, unless an
+        operator has overridden them.
 
         With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
         The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
-        and decides the approvals of those in `public_approvals`.
+        and decides the approvals of those in `public_approvals`. With `steering=True`, a framework's run takes
+        `ctx.new_messages()` before each model turn.
+
+        `ctx.conversation` reaches the conversations of the agents in `conversation_agents`.
 
         With `directory=True` or an `amas.Directory`, it has `ctx.directory`.
 

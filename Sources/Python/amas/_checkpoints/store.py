@@ -5,7 +5,7 @@ import copy
 import json
 import secrets
 from dataclasses import dataclass
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from .._replay import cancellation
 from .._replay.caught import INNER_ERRORS, Raised, follows
@@ -35,11 +35,31 @@ class NewChild:
     is_detached: bool
 
 
+class Address(NamedTuple):
+    """A conversation of the task's owner. The names are those of the protocol."""
+
+    agent: str
+    key: str
+    shared: bool
+
+
 @dataclass(frozen=True)
 class NewTurn:
-    """Like `NewChild`, for a message to the conversation that the task descends from."""
+    """Like `NewChild`, for a message. Without `to`, it goes to the conversation that the task descends from."""
 
     message: dict[str, Any]
+    to: Address | None = None
+    is_awaited: bool = False
+
+    def content(self) -> dict[str, object]:
+        """Members of the request."""
+        target = {"to": {**self.to._asdict(), "waits": self.is_awaited}} if self.to else {}
+        return {"message": self.message, **target}
+
+
+@dataclass(frozen=True)
+class OfferedMessages:
+    """As the value of a checkpoint, it makes the cluster take the steered messages and store them in one commit."""
 
 
 @dataclass(frozen=True)
@@ -95,7 +115,9 @@ class Store:
             return (yield from self._spawning(call, "spawn", content, subject))
         if isinstance(value, NewTurn):
             subject = "the message to the conversation"
-            return (yield from self._spawning(call, "send", {"message": value.message}, subject))
+            return (yield from self._spawning(call, "send", value.content(), subject))
+        if isinstance(value, OfferedMessages):
+            return (yield from self._spawning(call, "new_messages", {}, "the request for new messages"))
         if isinstance(value, CancelledChild):
             yield from self._writing(call, {"cancel_child": value.task_id}, encode(None))
             return None

@@ -3,7 +3,7 @@
 import ssl
 from collections.abc import Mapping, Sequence
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from .._transport.client_files import ClientFiles
 from .._transport.endpoints import Transport, within
@@ -48,3 +48,9 @@ class Client:
 
 def task_path(task_id: str) -> str:
     return f"/tasks/{quote(task_id, safe='')}"
+
+
+def with_query(path: str, /, **query: object) -> str:
+    """Leaves out the parameters that are None."""
+    given = {name: value for name, value in query.items() if value is not None}
+    return f"{path}?{urlencode(given, quote_via=quote)}" if given else path

@@ -1,7 +1,8 @@
 """The state, the history, the turns and the tokens of a conversation."""
 
+from collections.abc import Iterable, Mapping
 from typing import Any
-from urllib.parse import quote, urlencode
+from urllib.parse import quote
 
 from .._transport.endpoints import within
 from .._values.encoding import encode
@@ -9,7 +10,8 @@ from .._values.files import restore_files
 from .._values.moved_items import original_item
 from ..errors import AccessDenied, APIError
 from . import base
-from .base import REQUEST_SECONDS
+from .base import REQUEST_SECONDS, UPLOAD_SECONDS, with_query
+from .customers import customer_field
 
 HISTORY_PAGE_ITEMS: int = 500
 TURNS_PER_PAGE: int = 100
@@ -17,13 +19,41 @@ CONVERSATION_KEY_BYTES: int = 256
 
 
 class Conversation:
-    def __init__(self, client: base.Client, agent: str, key: str, team: str | None, user: str | None) -> None:
+    def __init__(
+        self, client: base.Client, agent: str, key: str, team: str | None, user: str | None, customer: str | None = None
+    ) -> None:
         check_conversation_key(key)
         self.agent: str = agent
         self.key: str = key
         self._client: base.Client = client
         owner = {"team": team, "user": user}
         self._owner: dict[str, str] = {name: value for name, value in owner.items() if value is not None}
+        self._label: dict[str, str] = customer_field(customer)
+
+    def get(self) -> dict[str, Any]:
+        """The conversation's document, with its `state`, `status`, `customer` and `revision`.
+
+        It raises `APIError` with the code `not_found` if the conversation does not exist.
+        """
+        return dict(restore_files(self._client._read(self._path("")), self._client._files))
+
+    def set(
+        self, revision: str, *, state: Mapping[str, object] | None = None, history: Iterable[object] | None = None
+    ) -> dict[str, Any]:
+        """Replaces the state, the history or both between two turns, and returns what `get` then returns.
+
+        It raises `APIError` with the status 409 if a turn is unfinished, or if the conversation has changed. After a
+        lost response, that change may be this call's own.
+
+        Args:
+            revision: The `revision` from `get`.
+            state: The JSON of the new state. None leaves it as it is.
+            history: The JSON of the new items. None leaves them as they are.
+        """
+        body = encode({"revision": revision, **replacement(state, history)})
+        retry = within(self._client._retry_seconds)
+        document = self._client._transport.call("PATCH", self._path(""), body, timeout=UPLOAD_SECONDS, retry=retry)
+        return dict(restore_files(document, self._client._files))
 
     def state(self) -> dict[str, Any]:
         """The JSON of the state after the last completed turn. It is empty if the conversation does not exist."""
@@ -51,6 +81,8 @@ class Conversation:
     def turns(self, limit: int = 100) -> list[dict[str, Any]]:
         """The newest turns first, each with its `number`, `task_id`, `sender`, `message` and `files`.
 
+        A turn also has its `status` once it has finished, its `context`, and the task IDs `taken_by` and `retries`.
+
         Args:
             limit: The highest number of turns to return.
         """
@@ -71,12 +103,14 @@ class Conversation:
         """Erases the state, the history and the turns, if there are any. The key then starts empty."""
         self._request("DELETE", self._path(""))
 
-    def token(self, /, seconds: int = 3_600, **limits: float) -> str:
+    def token(self, /, seconds: int = 3_600, *, steer: bool = False, customer: str | None = None, **limits: float) -> str:
         """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`.
 
-        The token can upload only with the limit `file_megabytes`, which is the sum of its files.
+        The token can upload only with the limit `file_megabytes`, which is the sum of its files. With `steer`,
+        its holder may send with `if_busy="steer"`. `customer` takes the place of the handle's.
         """
-        return str(self._post_name("/auth/conversation-tokens", seconds=seconds, **limits)["token"])
+        fields = {**self._label, **customer_field(customer), **({"steer": steer} if steer else {}), **limits}
+        return str(self._post_name("/auth/conversation-tokens", seconds=seconds, **fields)["token"])
 
     def revoke_tokens(self) -> None:
         """Ends all tokens of this conversation, and their open streams. Their turns go on."""
@@ -108,7 +142,19 @@ class Conversation:
 
     def _path(self, suffix: str, **query: object) -> str:
         path = f"/agents/{quote(self.agent, safe='')}/conversations/{quote(self.key, safe='')}{suffix}"
-        return f"{path}?{urlencode({**self._owner, **query})}".removesuffix("?")
+        return with_query(path, **self._owner, **query)
+
+
+def replacement(state: Mapping[str, object] | None, history: Iterable[object] | None) -> dict[str, Any]:
+    """The members of a request that sets the state or the history."""
+    if state is None and history is None:
+        raise ValueError("set needs state, history or both")
+    if not isinstance(state, Mapping | None):
+        raise TypeError(f"state is of type {type(state).__name__}; it must be a dictionary")
+    if isinstance(history, str | bytes | Mapping):
+        raise TypeError(f"history is of type {type(history).__name__}; it must be a list of items")
+    members: dict[str, Any] = {} if state is None else {"state": dict(state)}
+    return members if history is None else members | {"history": list(history)}
 
 
 def check_conversation_key(key: object) -> None:

@@ -9,18 +9,31 @@ from .._transport.new_files import Attachment, NewFile, Source, Stored, files_fi
 from .._values.files import File, file_of, is_reference, read_from
 from ..errors import APIError
 from . import base
+from .base import with_query
+from .customers import customer_query
 
 
 class Client(base.Client):
-    def create_file(self, source: Source, *, name: str | None = None, media_type: str | None = None) -> File:
+    def create_file(
+        self,
+        source: Source,
+        *,
+        name: str | None = None,
+        media_type: str | None = None,
+        customer: str | None = None,
+        team: str | None = None,
+    ) -> File:
         """Stores a file for the parameters of a task. It expires after 24 hours unless a task names it.
 
         Args:
             source: A path, which is streamed, or bytes.
             name: The default is that of the path. Bytes need one.
             media_type: The default follows from the first bytes or the name.
+            customer: The file is erased with this customer.
+            team: The owner of that label. The default is the caller.
         """
-        return file_of(self._upload_file("/files", new_file(source, name, media_type)), self._files)
+        path = with_query("/files", **customer_query(customer, team))
+        return file_of(self._upload_file(path, new_file(source, name, media_type)), self._files)
 
     def download(self, file: File | Mapping[str, Any]) -> bytes:
         """Returns a file's content, after verifying its size and digest. `File.save` streams a large one to disk.

@@ -57,6 +57,7 @@ class Turn:
         self.number: int = start["turn"]
         self.sender: str = start["sender"]
         self.message: Any = restore_files(start["message"])
+        self.context: Any = start.get("context")
         self.files: list[File] = _files_of(start)
         # The `key` and the `packs` of the conversation's directory. An older cluster has none.
         self.directory: dict[str, Any] | None = start.get("directory")

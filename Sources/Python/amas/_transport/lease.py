@@ -68,6 +68,7 @@ class Lease:
         self.supports_verdicts: bool = "verdicts" in job.get("features", ())
         self.supports_files: bool = "files" in job.get("features", ())
         self.supports_directories: bool = "directories" in job.get("features", ())
+        self.supports_chats: bool = "chats" in job.get("features", ())
         self.pid: int = os.getpid()
         # Guards the state of the attempt. A finalizer that logs may run while its thread holds the lock.
         self.lock: threading.RLock = threading.RLock()

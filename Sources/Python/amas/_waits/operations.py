@@ -1,4 +1,4 @@
-"""`delay`, `receive`, `select`, `approval`, `spawn`, `cancel` and `join` as sequences of waits and checkpoints.
+"""`delay`, `receive`, `select`, `approval`, `spawn`, `join`, `ask` and others as sequences of waits and checkpoints.
 
 Each is a generator that yields its calls and gets their values, so that the sync and the async form share it.
 """
@@ -10,10 +10,11 @@ from collections.abc import Callable, Coroutine, Generator, Iterable, Iterator, 
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
+from .._backtests.backtest import Backtest
 from .._checkpoints import once
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.steps import Steps
-from .._checkpoints.store import CancelledChild, NewChild, NewTurn
+from .._checkpoints.store import Address, CancelledChild, NewChild, NewTurn, OfferedMessages
 from .._operations import Selected
 from .._replay.current import is_on_event_loop
 from .._replay.tree import Branch, Call
@@ -24,8 +25,8 @@ from .._values.conversion import to_plain_json
 from .._values.encoding import clean
 from .._values.files import restore_files
 from ..checkpoint import AS_CALLED, Checkpoint, RecordedAs
-from ..client import FINISHED, Task
-from ..errors import NonRetryableError, Rejected
+from ..client import FINISHED, Task, TaskFailed
+from ..errors import Error, NonRetryableError, Rejected
 from .conditions import (
     LABEL_BYTES,
     MOST_CHILDREN,
@@ -34,6 +35,7 @@ from .conditions import (
     conditions_of,
     digest_of,
     name_of,
+    seconds_of,
     strings_of,
 )
 from .waits import Waits
@@ -41,6 +43,8 @@ from .waits import Waits
 Value = TypeVar("Value")
 Site = tuple[str, int]
 CHILDREN_PER_REQUEST: int = 200
+# For what reads the cluster: a backtest gets what the recorded task has read.
+_READING: RecordedAs = RecordedAs(is_read_only=True, runs_for_new_code=False, is_reported=False)
 
 
 @dataclass(frozen=True)
@@ -54,7 +58,12 @@ class _ReadChildren:
     ids: list[str]
 
 
-Request = _WaitFor | _ReadChildren | NewFile | NewChild | NewTurn | CancelledChild
+@dataclass(frozen=True)
+class _ReadState:
+    of: Address
+
+
+Request = _WaitFor | _ReadChildren | _ReadState | NewFile | NewChild | NewTurn | CancelledChild | OfferedMessages
 Operation = Generator[Request, Any, Value]
 
 
@@ -113,13 +122,43 @@ def spawn(
 
 
 def send_to_conversation(
-    value: object, files: Iterable[Attachment] | None, fields: Mapping[str, object]
+    value: object,
+    files: Iterable[Attachment] | None,
+    fields: Mapping[str, object],
+    to: Address | None = None,
+    is_awaited: bool = False,
 ) -> Operation[str]:
     with _converting("the message to the conversation"):
         message = _as_json({**fields, "value": value})
     message |= yield from _attach(files)
-    turn = yield NewTurn(message)
+    turn = yield NewTurn(message, to, is_awaited)
     return str(turn["task_id"])
+
+
+def ask(
+    value: object, files: Iterable[Attachment] | None, fields: Mapping[str, object], to: Address, timeout: When
+) -> Operation[Any]:
+    # An invalid timeout must fail before the message is sent.
+    seconds_of(timeout)
+    task_id = yield from send_to_conversation(value, files, fields, to, is_awaited=True)
+    finished: dict[str, Task] = {}
+    while not finished:
+        outcome = yield _WaitFor("ask", conditions_of((), [task_id], timeout))
+        if outcome["kind"] == "timeout":
+            raise TimeoutError(f"the turn {task_id} of {to.agent} has not finished within the timeout of ask")
+        finished = yield from _read_finished([task_id])
+    if finished[task_id].status != "completed":
+        raise TaskFailed(finished[task_id])
+    return finished[task_id].data
+
+
+def conversation_state(of: Address) -> Operation[Any]:
+    return (yield _ReadState(of))
+
+
+def new_messages() -> Operation[list[Any]]:
+    taken = yield OfferedMessages()
+    return [restore_files(each["message"]) for each in taken]
 
 
 def _attach(files: Iterable[Attachment] | None) -> Operation[dict[str, Any]]:
@@ -229,18 +268,26 @@ class Operations:
             return self.waits.run(call, request.conditions, stack)
         if isinstance(request, _ReadChildren):
             return self._steps.run(call, lambda: self._read(request.ids))
+        if isinstance(request, _ReadState):
+            return self._steps.run(call, lambda: self._read_state(request.of))
         if isinstance(request, NewFile):
             return self._steps.run(call, lambda: self._files.create(request))
-        return self._steps.run(call, lambda: request)
+        return self._steps.run(call, lambda: self._value_of(request))
 
     async def _perform_async(self, request: Request, call: Call, stack: contextlib.ExitStack) -> object:
         if isinstance(request, _WaitFor):
             return await self.waits.run_async(call, request.conditions, stack)
         if isinstance(request, _ReadChildren):
             return await self._steps.run_async(call, lambda: self._steps.in_thread(call, self._read, request.ids))
+        if isinstance(request, _ReadState):
+            return await self._steps.run_async(call, lambda: self._steps.in_thread(call, self._read_state, request.of))
         if isinstance(request, NewFile):
             return await self._steps.run_async(call, lambda: self._steps.in_thread(call, self._files.create, request))
-        return await self._steps.run_async(call, lambda: request)
+        return await self._steps.run_async(call, lambda: self._value_of(request))
+
+    def _value_of(self, request: Request) -> object:
+        """The store turns it into a call to the cluster. Nobody steers a backtest beyond its record."""
+        return [] if isinstance(request, OfferedMessages) and self._attempt.lease.is_backtest else request
 
     def _begin(self, request: Request, site: Site) -> Call:
         arguments: tuple[object, ...] = ()
@@ -254,6 +301,14 @@ class Operations:
             arguments = request.name, content
         elif isinstance(request, CancelledChild):
             name = f"(cancel) {clean(request.task_id, LABEL_BYTES)}"
+        elif isinstance(request, OfferedMessages):
+            name = "(new messages)"
+        elif isinstance(request, _ReadState):
+            name = f"(state) {clean(request.of.agent, LABEL_BYTES)}"
+            arguments = (digest_of([json.dumps(request.of)]),)
+        elif isinstance(request, NewTurn) and request.to:
+            name = f"(send) {clean(request.to.agent, LABEL_BYTES)}"
+            arguments = (digest_of([json.dumps(request.content(), sort_keys=True)]),)
         elif isinstance(request, NewTurn):
             name = "(send)"
             arguments = (digest_of([json.dumps(request.message, sort_keys=True)]),)
@@ -276,12 +331,25 @@ class Operations:
         subject = "the request for the children's results"
         return self._attempt.lease.post("children", {"task_ids": ids}, subject, timeout=DOWNLOAD_SECONDS)["tasks"]
 
+    def _read_state(self, of: Address) -> object:
+        if isinstance(self._steps, Backtest):
+            self._steps.diverge(f"the recorded task has not read this state of a conversation of {of.agent}")
+        subject = f"the request for the state of a conversation of {of.agent}"
+        try:
+            response = self._attempt.lease.post("conversation_state", of._asdict(), subject, timeout=DOWNLOAD_SECONDS)
+        except Error as error:
+            # It may be temporary, so it must not become the checkpoint's outcome.
+            self._attempt.suspend(error)
+        return response["state"]
+
 
 def _recorded_as(request: Request, branch: Branch) -> RecordedAs:
     if isinstance(request, NewChild):
         return RecordedAs(arguments=(request.task | {"detached": request.is_detached},))
     if isinstance(request, NewTurn):
-        return RecordedAs(arguments=(request.message,))
+        return RecordedAs(arguments=(request.content() if request.to else request.message,))
+    if isinstance(request, _ReadState | OfferedMessages):
+        return _READING
     if isinstance(request, _WaitFor) and (asked := request.conditions.get("approval")):
         # An adapter's name for the request has the ID of a tool call.
         kind = f"decision {asked['subject' if branch.enclosing_run() else 'name']}"

@@ -17,13 +17,13 @@ from .tool_calls import PublicTools
 
 # A job has these. Without `child_task_types`, `ctx.spawn` fails by itself.
 JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds", "conversation")
-OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
+OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types", "conversation_agents")
 PUBLIC_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
 LIST_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes", "once_tools")
 # The cluster does not get these, so they follow the version of the code.
-LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only", "tool_keys", "directory")
+LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only", "tool_keys", "directory", "steering")
 # An older cluster rejects these fields, so they are sent only if they are switched on.
-NEWER_OPTIONS: tuple[str, ...] = ("conversation", "record_days")
+NEWER_OPTIONS: tuple[str, ...] = ("conversation", "record_days", "conversation_agents")
 # A worker with a version uses its own, unless they are among the agent's `overrides`.
 INSTRUCTIONS: tuple[str, ...] = ("prompt", "model")
 # The options that `amas agents change` has under the same name.
@@ -34,7 +34,7 @@ MOST_RECORD_DAYS: int = 365
 
 def validate(definition: Mapping[str, Any]) -> None:
     """The cluster does not see the definition of a worker whose key may not create agents."""
-    for name in "replay_model_calls", "conversation", "gateway_only":
+    for name in "replay_model_calls", "conversation", "gateway_only", "steering":
         if not isinstance(value := definition.get(name, False), bool):
             raise TypeError(f"{name} is {value!r}; it must be True or False")
     for name, limit in ("cancel_grace_seconds", LONGEST_GRACE_SECONDS), ("record_days", MOST_RECORD_DAYS):
@@ -43,9 +43,12 @@ def validate(definition: Mapping[str, Any]) -> None:
             raise ValueError(f"{name} is {number!r}; it must be an integer from 0 to {limit}")
     if not isinstance(directory := definition.get("directory", False), bool | Directory):
         raise TypeError(f"directory is {directory!r}; it must be True, False or an amas.Directory")
-    types = definition.get("child_task_types", [])
-    if not isinstance(types, list | tuple) or not all(isinstance(name, str) for name in types):
-        raise TypeError(f"child_task_types is {types!r}; it must be a list of task types")
+    for option, noun in ("child_task_types", "task types"), ("conversation_agents", "agent IDs"):
+        names = definition.get(option, [])
+        if not isinstance(names, list | tuple) or not all(isinstance(name, str) for name in names):
+            raise TypeError(f"{option} is {names!r}; it must be a list of {noun}")
+    if definition.get("steering") and not definition.get("conversation"):
+        raise ValueError("steering needs conversation=True")
     for option in LIST_OPTIONS:
         tools = definition.get(option, [])
         if not isinstance(tools, list | tuple) or not all(isinstance(name, str) for name in tools):
@@ -116,6 +119,7 @@ def with_local_options(
         context._read_only_nodes = frozenset(definition.get("read_only_nodes", ()))
         context._once_tools = frozenset(definition.get("once_tools", ()))
         context._tool_keys = definition.get("tool_keys", {})
+        context._has_steering = definition.get("steering", False)
         if context._backtest:
             context._backtest.is_gateway_only = definition.get("gateway_only", False)
         if directory := definition.get("directory"):

@@ -32,6 +32,7 @@ class MemoryCluster:
         # By `upload:ID`.
         self.uploads: dict[str, bytes] = {}
         self.upload_names: dict[str, str] = {}
+        self.upload_customers: dict[str, str] = {}
         self.files: MemoryFiles = MemoryFiles()
         self.queue: deque[MemoryTask] = deque()
         self.leases: dict[str, MemoryTask] = {}
@@ -48,6 +49,7 @@ class MemoryCluster:
         body = json.loads(encode(fields))
         with self.changed:
             task = MemoryTask(agent, body, self.definitions.get(agent, {}), parent)
+            task.customer = parent.customer if parent else body.get("customer")
             body |= self._give_files(self.owner_of(task), files, body, parent)
             task.start_deadline(self.now)
             self.tasks.append(task)
@@ -58,12 +60,17 @@ class MemoryCluster:
         self, agent: str, key: str, sender: str, message: object, fields: Json, parent: MemoryTask | None = None
     ) -> MemoryTask:
         files = fields.pop("files", None)
-        turn = json.loads(encode({"sender": sender, "message": message}))
+        context = {} if (given := fields.pop("context", None)) is None else {"context": given}
+        turn = json.loads(encode({"sender": sender, "message": message, **context}))
         body = json.loads(encode({"parameters": {}, **fields}))
         with self.changed:
-            conversation = self.conversations.setdefault((agent, key), MemoryConversation(key))
+            conversation = self.conversations.get((agent, key)) or MemoryConversation(key)
+            conversation.check_customer(body.get("customer"))
             turn |= self._give_files(conversation.id, files, [turn, body], parent)
+            self.conversations[agent, key] = conversation
+            conversation.customer = body.get("customer") or conversation.customer
             task = MemoryTask(agent, body, self.definitions[agent], parent, status="held")
+            task.customer = conversation.customer
             task.turn = {"key": key, "turn": len(conversation.turns) + 1}
             task.turn["public"] = bool(task.fields.get("public")) or sender.startswith("token:")
             conversation.turns[task] = turn
@@ -72,6 +79,17 @@ class MemoryCluster:
             self.tasks.append(task)
             self._start_next_turn(conversation)
             return task
+
+    def retry_turn(self, conversation: MemoryConversation, task: MemoryTask) -> MemoryTask:
+        with self.changed:
+            if repeated := next((later for later in conversation.turns if later.retries == task.id), None):
+                return repeated
+            conversation.check_retry(task)
+            turn = dict(conversation.turns[task])
+            sender, message = turn.pop("sender"), turn.pop("message")
+            new = self.add_turn(task.agent, conversation.key, sender, message, turn | {"public": task.fields.get("public")})
+            new.retries = task.id
+            return new
 
     def owner_of(self, task: MemoryTask) -> str:
         """The ID of the conversation or the root task that has the task's files."""
@@ -85,8 +103,7 @@ class MemoryCluster:
         given = files_field(files, functools.partial(self.files.create, owner)).get("files", [])
         stored = [self._file_of_upload(owner, each, parent) for each in given]
         references = self.files.attach(owner, stored, sender)
-        if sender == TEST:
-            self.files.copy_references(owner, value)
+        self.files.copy_references(owner, value, sender)
         return {"files": references} if references else {}
 
     def _file_of_upload(self, owner: str, given: Stored, sender: MemoryTask | None) -> Stored:
@@ -126,6 +143,13 @@ class MemoryCluster:
     def next_deadline(self) -> float:
         deadlines = (moment for task in self.tasks if not task.finished_sequence for moment in task.deadlines())
         return min((moment for moment in deadlines if moment > self.now), default=math.inf)
+
+    def stop(self, task: MemoryTask) -> None:
+        """A user's cancellation, which also ends the messages that steer the task."""
+        with self.changed:
+            for steered in self.conversation_of[task].offered_to(task) if task.turn else ():
+                self.cancel(steered)
+            self.cancel(task)
 
     def cancel(self, task: MemoryTask) -> None:
         """Also cancels the children of a task that has finished."""
@@ -222,6 +246,18 @@ class MemoryCluster:
         self.changed.notify_all()
 
     def finish(self, task: MemoryTask, status: str, error: str | None = None, reason: str = "agents_failed") -> None:
+        self._end(task, status, error, reason)
+        if task.turn:
+            for steered in self.conversation_of[task].offered_to(task):
+                steered.offered_to = None
+                if steered.is_taken and status == "completed":
+                    steered.taken_by = task.id
+                    self._end(steered, status, None, reason)
+            self._start_next_turn(self.conversation_of[task])
+        if task.parent:
+            self.review(task.parent)
+
+    def _end(self, task: MemoryTask, status: str, error: str | None, reason: str) -> None:
         if task.status == "queued":
             self.queue.remove(task)
         self.move(task, status)
@@ -230,10 +266,6 @@ class MemoryCluster:
         task.finished_sequence = next(self.sequence)
         task.finished_at = self.now
         task.finished.set()
-        if task.turn:
-            self._start_next_turn(self.conversation_of[task])
-        if task.parent:
-            self.review(task.parent)
 
     def move(self, task: MemoryTask, status: str) -> None:
         """Ends the task's lease, its approval request and its retry delay."""

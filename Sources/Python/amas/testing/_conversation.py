@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._conversations.turn import UNFINISHED_TURNS
+from ..errors import APIError
 from ._task import Json, MemoryTask
 
 
@@ -15,19 +16,64 @@ class MemoryConversation:
     history: list[Any] = field(default_factory=list)
     # The packs of its directory.
     directory: list[str] = field(default_factory=list)
-    # The sender, the message and the files of each turn, in the order of acceptance.
+    # The sender, the message, the files and the context of each turn, in the order of acceptance.
     turns: dict[MemoryTask, Json] = field(default_factory=dict)
     # The owner of its files. After a deletion, the same key has another.
     id: str = field(default_factory=lambda: uuid.uuid4().hex)
+    customer: str | None = None
+    # How often its state and history were written.
+    changes: int = 0
 
     @property
     def current(self) -> MemoryTask | None:
         return next((task for task in self.turns if not task.finished_sequence), None)
 
+    @property
+    def revision(self) -> str:
+        return f"{self.id}-{self.changes}"
+
+    @property
+    def own_turns(self) -> list[MemoryTask]:
+        """Leaves out the messages that another turn has handled."""
+        return [task for task in self.turns if not task.taken_by]
+
+    def offered_to(self, task: MemoryTask) -> list[MemoryTask]:
+        """The steered messages that still wait for this turn, oldest first. It may have taken some."""
+        return [other for other in self.turns if other.offered_to is task and not other.finished_sequence]
+
+    def offer(self, task: MemoryTask) -> None:
+        """A message that may not steer the running turn only queues."""
+        running = self.current
+        if not running or running is task or "files" in self.turns[task]:
+            return
+        assert running.turn and task.turn
+        is_trusted = not self._is_from_token(task) or self._is_from_token(running)
+        if is_trusted and running.turn["public"] == task.turn["public"]:
+            task.offered_to = running
+
+    def take(self, task: MemoryTask) -> list[Json]:
+        """The value of POST /work/new_messages."""
+        taken = [other for other in self.offered_to(task) if not other.is_taken]
+        for other in taken:
+            other.is_taken = True
+        return [{"task_id": other.id, **self.turns[other]} for other in taken]
+
+    def check_customer(self, customer: str | None) -> None:
+        if self.turns and customer not in (None, self.customer):
+            raise conflict("the conversation does not have this customer")
+
+    def check_retry(self, task: MemoryTask) -> None:
+        if not task.finished_sequence or task.status == "completed":
+            raise conflict("only a failed or cancelled turn can be retried")
+        if any(later.status == "completed" for later in self.own_turns[self.own_turns.index(task) :]):
+            raise conflict("a later turn has completed")
+        if task.unknown_checkpoint:
+            raise conflict(f"the outcome of checkpoint {task.unknown_checkpoint!r} is unknown; settle it")
+
     def start_of(self, task: MemoryTask) -> Json:
         """The response of POST /work/conversation."""
         unfinished: list[Json] = []
-        for earlier in list(self.turns)[: list(self.turns).index(task)][-UNFINISHED_TURNS:]:
+        for earlier in self.own_turns[: self.own_turns.index(task)][-UNFINISHED_TURNS:]:
             unfinished = [] if earlier.status == "completed" else [*unfinished, self._describe(earlier)]
         return {
             **(task.turn or {}),
@@ -48,6 +94,10 @@ class MemoryConversation:
         if change.get("replace"):
             self.history = []
         self.history += change["append"]
+        self.changes += 1
+
+    def _is_from_token(self, task: MemoryTask) -> bool:
+        return bool(self.turns[task]["sender"].startswith("token:"))
 
     def _describe(self, task: MemoryTask) -> Json:
         entries = sorted(task.checkpoints.values(), key=lambda entry: entry["sequence"])
@@ -59,3 +109,7 @@ class MemoryConversation:
             "checkpoints": checkpoints,
             "omitted_checkpoints": 0,
         }
+
+
+def conflict(detail: str) -> APIError:
+    return APIError(409, {"type": "wrong_state", "detail": detail})

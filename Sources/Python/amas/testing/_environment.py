@@ -2,6 +2,7 @@
 
 import copy
 import datetime
+import json
 import math
 import threading
 import time
@@ -12,8 +13,11 @@ from pathlib import Path
 from typing import Any, Literal, get_args
 
 from .._checkpoints.attempt import Attempt
+from .._client.conversations import replacement
+from .._client.customers import check_customer, customer_field
 from .._replay.history import DIRECTORY_PREFIX
 from .._transport.new_files import Attachment, Source, new_file
+from .._values.encoding import encode
 from .._values.files import File, file_of, read_from, restore_files
 from .._values.moved_items import original_item
 from .._worker.definitions import with_local_options
@@ -22,8 +26,9 @@ from ..context import Context
 from ..errors import APIError
 from ..worker import Worker
 from ._cluster import MemoryCluster
-from ._conversation import MemoryConversation
+from ._conversation import MemoryConversation, conflict
 from ._directories import files_of
+from ._erasure import delete_conversation, erase_customer, file_owner
 from ._explicit import ExplicitRules
 from ._export import Export, read_step, restore
 from ._files import TEST
@@ -133,38 +138,52 @@ class Environment:
         parameters: Mapping[str, object] | None = None,
         *,
         files: Iterable[Attachment] | None = None,
+        customer: str | None = None,
         **fields: object,
     ) -> "Run":
-        """`files` are as for `amas.Client.submit`."""
+        """`files` and `customer` are as for `amas.Client.submit`."""
         self._start_for(task_type)
         if self._cluster.definitions[task_type].get("conversation"):
             raise ValueError(f"the agent {task_type} takes only messages; use conversation({task_type!r}, KEY)")
-        task = self._cluster.submit(task_type, parameters, files=files, **fields)
+        task = self._cluster.submit(task_type, parameters, files=files, **customer_field(customer), **fields)
         self._settle()
         return Run(self, task)
 
-    def upload(self, source: Source, *, name: str | None = None) -> str:
+    def upload(self, source: Source, *, name: str | None = None, customer: str | None = None) -> str:
         """Stores a file or bytes, and returns `upload:ID` for a task's `target`, parameters or `files`."""
         upload = f"upload:{uuid.uuid4().hex}"
+        if customer_field(customer):
+            self._cluster.upload_customers[upload] = str(customer)
         self._cluster.uploads[upload] = _content_of(source)
         self._cluster.upload_names[upload] = name or ("" if isinstance(source, bytes) else Path(source).name)
         return upload
 
-    def create_file(self, source: Source, *, name: str | None = None, media_type: str | None = None) -> File:
+    def create_file(
+        self, source: Source, *, name: str | None = None, media_type: str | None = None, customer: str | None = None
+    ) -> File:
         """Stores a file for a task's parameters or a message. The arguments are as for `amas.Client.create_file`."""
+        owner = file_owner(str(customer)) if customer_field(customer) else TEST
         with self._cluster.changed:
-            return file_of(self._cluster.files.create(TEST, new_file(source, name, media_type)), self._cluster.files)
+            return file_of(self._cluster.files.create(owner, new_file(source, name, media_type)), self._cluster.files)
 
     def download(self, file: File | Mapping[str, Any]) -> bytes:
         """Returns the content of a file of any task or conversation."""
         return read_from(self._cluster.files, file_of(file))
 
-    def conversation(self, agent: str, key: str) -> "Conversation":
+    def conversation(self, agent: str, key: str, *, customer: str | None = None) -> "Conversation":
         check_conversation_key(key)
         self._start_for(agent)
         if not self._cluster.definitions[agent].get("conversation"):
             raise ValueError(f"the agent {agent} has no conversations; register it with conversation=True")
-        return Conversation(self, agent, key)
+        return Conversation(self, agent, key, customer)
+
+    def erase_customer(self, customer: str) -> dict[str, Any]:
+        """Erases the customer's conversations, tasks, files and uploads, and returns what `amas.Client` does."""
+        check_customer(customer)
+        with self._cluster.changed:
+            erasure = erase_customer(self._cluster, customer)
+        self._settle()
+        return erasure
 
     def replay(self, export: Export, *, step: str | None = None, files: Iterable[Source] = ()) -> "Run":
         """Runs a dry replay of a file from `amas task export`, or of the value of `Client.export`.
@@ -259,9 +278,10 @@ def _parked_names(attempt: Attempt) -> list[str]:
 class Conversation:
     """One conversation of an `Environment`, with the methods of `amas.Conversation`."""
 
-    def __init__(self, environment: Environment, agent: str, key: str) -> None:
+    def __init__(self, environment: Environment, agent: str, key: str, customer: str | None = None) -> None:
         self.agent: str = agent
         self.key: str = key
+        self._label: dict[str, str] = customer_field(customer)
         self._environment: Environment = environment
         self._cluster: MemoryCluster = environment._cluster
 
@@ -271,6 +291,7 @@ class Conversation:
         *,
         files: Iterable[Attachment] | None = None,
         if_busy: IfBusy = "queue",
+        context: object = None,
         user: str = "test",
         **fields: object,
     ) -> "Run":
@@ -285,14 +306,50 @@ class Conversation:
             running = stored.current
             if running and if_busy == "reject":
                 raise APIError(409, {"type": "conflict", "detail": "the conversation has an unfinished turn"})
-            task = self._cluster.add_turn(self.agent, self.key, user, value, {**fields, "files": files})
+            fields = {**self._label, **fields, "files": files, "context": context}
+            task = self._cluster.add_turn(self.agent, self.key, user, value, fields)
+            if if_busy == "steer":
+                stored.offer(task)
             if running and if_busy == "interrupt":
                 self._cluster.cancel(running)
         self._environment._settle()
         return Run(self._environment, task)
 
     def ask(self, value: object, **options: Any) -> Any:
-        return self.send(value, **options).result()
+        run = self.send(value, **options)
+        result = run.result()
+        return Run(self._environment, self._turn(run.taken_by)).result() if run.taken_by else result
+
+    def retry(self, task_id: str | None = None) -> "Run":
+        """Starts a new turn with the message of a failed or cancelled one, by default the newest."""
+        with self._cluster.changed:
+            stored = self._existing()
+            task = self._cluster.retry_turn(stored, self._turn(task_id or stored.own_turns[-1].id))
+        self._environment._settle()
+        return Run(self._environment, task)
+
+    def get(self) -> dict[str, Any]:
+        """Its `agent`, `key`, `customer`, `status`, `revision` and `state`. Raises `APIError` if it does not exist."""
+        with self._cluster.changed:
+            stored = self._existing()
+            if stored.current:
+                status = "waiting_approval" if Run(self._environment, stored.current).approvals else "running"
+            else:
+                status = "failed" if stored.own_turns[-1].status == "failed" else "idle"
+            name = {"agent": self.agent, "key": self.key, "customer": stored.customer}
+            return {**name, "status": status, "revision": stored.revision, "state": self.state()}
+
+    def set(
+        self, revision: str, *, state: Mapping[str, object] | None = None, history: Iterable[object] | None = None
+    ) -> dict[str, Any]:
+        """Replaces the state, the history or both between two turns. `revision` is that of `get`."""
+        change = json.loads(encode(replacement(state, history)))
+        with self._cluster.changed:
+            stored = self._existing()
+            if stored.current or revision != stored.revision:
+                raise conflict("a turn is unfinished" if stored.current else "the revision is not the current one")
+            stored.commit(change | {"replace": "history" in change, "append": change.get("history", [])})
+            return self.get()
 
     def state(self) -> dict[str, Any]:
         return dict(restore_files(copy.deepcopy(self._stored().state or {}), self._cluster.files))
@@ -309,20 +366,36 @@ class Conversation:
 
     def turns(self, limit: int = 100) -> list[dict[str, Any]]:
         with self._cluster.changed:
-            numbered = enumerate(self._stored().turns.items(), 1)
-            turns = [{"number": number, "task_id": task.id, "files": [], **turn} for number, (task, turn) in numbered]
+            turns = [
+                {
+                    "number": number,
+                    "task_id": task.id,
+                    "status": task.status if task.finished_sequence else None,
+                    "taken_by": task.taken_by,
+                    "retries": task.retries,
+                    "files": [],
+                    "context": None,
+                    **turn,
+                }
+                for number, (task, turn) in enumerate(self._stored().turns.items(), 1)
+            ]
         return list(restore_files(copy.deepcopy(turns[::-1][:limit]), self._cluster.files))
 
     def delete(self) -> None:
         with self._cluster.changed:
-            tasks = list(reversed(self._stored().turns))
-            for task in tasks:
-                tasks.extend(child for child in task.children.values() if not child.turn)
-                if not task.finished_sequence:
-                    self._cluster.finish(task, "cancelled", "the conversation was deleted")
-            self._cluster.files.erase(self._stored().id)
-            self._cluster.conversations.pop((self.agent, self.key), None)
+            delete_conversation(self._cluster, self.agent, self.key)
         self._environment._settle()
+
+    def _existing(self) -> MemoryConversation:
+        if not self._stored().turns:
+            raise APIError(404, {"type": "not_found", "detail": "conversation not found"})
+        return self._stored()
+
+    def _turn(self, task_id: str) -> MemoryTask:
+        for task in list(self._stored().turns):
+            if task.id == task_id:
+                return task
+        raise APIError(404, {"type": "not_found", "detail": f"the conversation has no turn {task_id}"})
 
     def _stored(self) -> MemoryConversation:
         return self._cluster.conversations.get((self.agent, self.key)) or MemoryConversation(self.key)
@@ -350,6 +423,11 @@ class Run:
     @property
     def error(self) -> str | None:
         return self._task.error
+
+    @property
+    def taken_by(self) -> str | None:
+        """The ID of the turn that has taken this steered message and has completed."""
+        return self._task.taken_by
 
     @property
     def replay_summary(self) -> str | None:
@@ -433,7 +511,7 @@ class Run:
         self._decide(request, user, reason, is_approved=False)
 
     def cancel(self) -> None:
-        self._cluster.cancel(self._task)
+        self._cluster.stop(self._task)
         self._environment._settle()
 
     def resume(self, *, from_checkpoint: str | None = None, drop_messages: Iterable[int] = ()) -> None:

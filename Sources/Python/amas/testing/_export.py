@@ -58,6 +58,7 @@ def restore(cluster: MemoryCluster, step: Json, contents: Iterable[bytes] = ()) 
         job["agent"], {"parameters": job["parameters"], "files": job.get("files") or []}, {}, id=job["task_id"]
     )
     task.exported_job = {name: job[name] for name in _TASK_FIELDS}
+    task.customer = job.get("customer")
     for name in INSTRUCTIONS:
         # The task's worker has used the value of its own code.
         if uses_own(name, job, job.get("version")) and name in cluster.definitions[job["agent"]]:
@@ -87,9 +88,10 @@ def restore(cluster: MemoryCluster, step: Json, contents: Iterable[bytes] = ()) 
 def _restore_conversation(cluster: MemoryCluster, task: MemoryTask, turn: Json) -> None:
     start = turn["start"]
     task.turn = {"key": start["key"], "turn": start["turn"], "public": turn["public"]}
-    conversation = MemoryConversation(start["key"], start["state"], turn["history"])
+    conversation = MemoryConversation(start["key"], start["state"], turn["history"], customer=task.customer)
     conversation.directory = (start.get("directory") or {}).get("packs", [])
     conversation.turns[task] = {name: start[name] for name in ("sender", "message", "unfinished_turns")}
     conversation.turns[task]["files"] = start.get("files") or []
+    conversation.turns[task]["context"] = start.get("context")
     cluster.conversations[task.agent, start["key"]] = conversation
     cluster.conversation_of[task] = conversation

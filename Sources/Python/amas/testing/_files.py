@@ -87,16 +87,15 @@ class MemoryFiles:
         references = []
         for given in files:
             file_id = given if isinstance(given, str) else given["id"]
-            stored = self._find(file_id) if sender == TEST else self._files.get((sender, file_id))
-            if not stored:
+            if not (stored := self._readable(sender, file_id)):
                 raise APIError(422, {"type": "validation", "detail": f"files: the sender cannot read {file_id}"})
             self._files[owner, file_id] = stored
             references.append(reference_of(stored.file))
         return references
 
-    def copy_references(self, owner: str, value: object) -> None:
-        """For a value that the test sends."""
-        self.attach(owner, [reference for reference in references_in(value) if self._find(reference["id"])])
+    def copy_references(self, owner: str, value: object, sender: str = TEST) -> None:
+        """Leaves out those that the sender may not read."""
+        self.attach(owner, [each for each in references_in(value) if self._readable(sender, each["id"])], sender)
 
     def restore(self, owner: str, export: Json, contents: Iterable[bytes]) -> None:
         """Gives each file that the export names the content with its digest."""
@@ -106,9 +105,15 @@ class MemoryFiles:
             if file.sha256 in by_digest:
                 self._files[owner, file.id] = StoredFile(file, by_digest[file.sha256])
 
-    def erase(self, owner: str) -> None:
-        for key in [key for key in self._files if key[0] == owner]:
-            del self._files[key]
+    def erase(self, owner: str) -> set[str]:
+        """Returns the IDs of its files."""
+        ids = {file_id for each, file_id in self._files if each == owner}
+        for file_id in ids:
+            del self._files[owner, file_id]
+        return ids
+
+    def _readable(self, sender: str, file_id: str) -> StoredFile | None:
+        return self._find(file_id) if sender == TEST else self._files.get((sender, file_id))
 
     def _find(self, file_id: str) -> StoredFile | None:
         return next((stored for stored in list(self._files.values()) if stored.file.id == file_id), None)

@@ -45,6 +45,14 @@ class MemoryTask:
     id: str = field(default_factory=lambda: f"task_{uuid.uuid4().hex}")
     # The key and the number of a turn, which is held until the earlier ones have finished.
     turn: Json | None = None
+    customer: str | None = None
+    # For a steered message: the running turn that may take it, and whether that has.
+    offered_to: "MemoryTask | None" = None
+    is_taken: bool = False
+    # The ID of that turn, once it has completed.
+    taken_by: str | None = None
+    # The ID of the turn whose message this one has again.
+    retries: str | None = None
     # One of: held, queued, running, waiting, waiting_approval, replayed, completed, failed, cancelled.
     status: str = "queued"
     lease: str = ""
@@ -111,7 +119,8 @@ class MemoryTask:
 
     @property
     def root(self) -> "MemoryTask":
-        return self.parent.root if self.parent else self
+        """A turn belongs to its conversation, whichever task has sent it."""
+        return self.parent.root if self.parent and not self.turn else self
 
     def names(self, upload: str) -> bool:
         """A task may read only such an upload."""
@@ -194,6 +203,7 @@ class MemoryTask:
             "inputs": self.fields.get("inputs", {}),
             "budget_left_usd": self.fields.get("budget_usd"),
             "created_by": "test",
+            "customer": self.customer,
             "prompt": "",
             "model": "auto",
             **(self.instructions or {}),
@@ -207,20 +217,22 @@ class MemoryTask:
             "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
             "dry_replay": self.is_dry,
             **self.exported_job,
-            "features": ["directories", "divergence", "files", "flush", "once"],
+            "features": ["chats", "directories", "divergence", "files", "flush", "once"],
         }
 
     def document(self) -> Json:
         """The task as a join returns it."""
         reason = self.failure_reason if self.status == "failed" else self.status
         subject = {"subject": self.unknown_checkpoint} if self.unknown_checkpoint else {}
+        metadata = {"customer": self.customer, "taken_by": self.taken_by}
         return {
             "task_id": self.id,
             "title": self.fields.get("title", self.agent),
             "task_type": self.agent,
             "status": self.status,
-            "result": {"data": self.data} if self.status == "completed" else None,
+            "result": {"data": self.data} if self.status == "completed" and not self.taken_by else None,
             "summary": self.summary,
             "error_details": {"reason": reason, "message": self.error, **subject} if self.error else None,
             "cost_usd": 0,
+            "execution_metadata": {name: value for name, value in metadata.items() if value},
         }

@@ -15,6 +15,7 @@ from .._transport.new_files import NewFile
 from .._transport.responses import StreamedResponse
 from ..errors import APIError
 from ._cluster import MemoryCluster
+from ._conversation import MemoryConversation
 from ._model_files import with_files
 from ._model_responses import identify, store_response, take_response
 from ._task import Json, MemoryTask, PendingWait
@@ -51,6 +52,8 @@ class MemoryTransport(Transport):
             "/work/complete": self.complete,
             "/work/log": self._log,
             "/work/conversation": self._conversation,
+            "/work/conversation_state": self._conversation_state,
+            "/work/new_messages": self._new_messages,
             "/work/history": self._history,
         }
 
@@ -236,6 +239,27 @@ class MemoryTransport(Transport):
     def _conversation(self, task: MemoryTask, request: Json) -> Json:
         return self.cluster.conversation_of[task].start_of(task)
 
+    def _conversation_state(self, task: MemoryTask, request: Json) -> Json:
+        conversation = self._reach(task, request)
+        return {"state": conversation and conversation.state}
+
+    def _reach(self, task: MemoryTask, address: Json) -> MemoryConversation | None:
+        """Refuses a conversation that the task may not use. Returns None for one that does not exist yet."""
+        agent = address["agent"]
+        if agent not in task.definition.get("conversation_agents", ()):
+            raise _refusal(f"the agent {agent} is not among the conversation_agents of {task.agent}")
+        if not self.cluster.definitions.get(agent, {}).get("conversation"):
+            raise _refusal(f"the test has no agent {agent} with conversation=True; register one with Environment.add")
+        conversation = self.cluster.conversations.get((agent, address["key"]))
+        if conversation and conversation.customer != _customer_at(task, address):
+            raise _refusal("the conversation has another customer; only one without a customer can be shared")
+        return conversation
+
+    def _new_messages(self, task: MemoryTask, request: Json) -> Json:
+        if not task.is_stored(request["name"]):
+            self.store(task, request, {"value": self.cluster.conversation_of[task].take(task)})
+        return task.checkpoints[request["name"]]
+
     def _history(self, task: MemoryTask, request: Json) -> Json:
         return self.cluster.conversation_of[task].page(request["start"], min(request["limit"], PAGE_ENTRIES))
 
@@ -337,21 +361,37 @@ class MemoryTransport(Transport):
             raise _refusal(f"the agent {agent} takes only the messages of conversations")
         if task.is_cancelling and not request["detached"]:
             raise _refusal("a cancelled task can start only detached children")
+        if "customer" in request["task"]:
+            raise _refusal("a child has the customer of its parent")
         _check_depth(task)
         return self._adopt(task, self.cluster.add_task(agent, request["task"], task), request)
 
     def _send(self, task: MemoryTask, request: Json) -> Json:
+        fields = dict(request["message"])
+        if unknown := fields.keys() & {"customer", "if_busy"}:
+            raise _refusal(f"an agent's message cannot have {min(unknown)}")
+        if address := request.get("to"):
+            conversation = self._reach(task, address)
+            if address["waits"] and conversation and conversation is self.cluster.conversation_of.get(task):
+                raise _refusal("a turn cannot ask its own conversation, whose next turn waits for it")
+            agent, key = address["agent"], address["key"]
+            fields["customer"] = _customer_at(task, address)
+        else:
+            agent, key = self._origin(task)
+        _check_depth(task)
+        value = fields.pop("value")
+        turn = self.cluster.add_turn(agent, key, f"task:{task.id}", value, fields, task)
+        return self._adopt(task, turn, request | {"detached": True})
+
+    def _origin(self, task: MemoryTask) -> tuple[str, str]:
+        """The agent and the key of the conversation that the task descends from."""
         root = task.root
         if task.turn or not root.turn:
             raise _refusal("only a child of a turn, or its descendant, can send to the conversation")
         conversation = self.cluster.conversation_of[root]
         if self.cluster.conversations.get((root.agent, conversation.key)) is not conversation:
             raise _refusal("the conversation was deleted")
-        _check_depth(task)
-        fields = dict(request["message"])
-        value = fields.pop("value")
-        turn = self.cluster.add_turn(root.agent, conversation.key, f"task:{task.id}", value, fields, task)
-        return self._adopt(task, turn, request | {"detached": True})
+        return root.agent, conversation.key
 
     def _adopt(self, task: MemoryTask, child: MemoryTask, request: Json) -> Json:
         child.is_detached = request["detached"]
@@ -377,8 +417,13 @@ class MemoryTransport(Transport):
             self.cluster.retry(task, task.retry_after_seconds or 0)
         else:
             reason = "diverged" if error.get("diverged") else "max_attempts" if error["retry"] else "agents_failed"
+            reason = "rejected" if error.get("rejected") else reason
             reason = "outcome_unknown" if task.unknown_checkpoint else reason
             self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"], reason)
+
+
+def _customer_at(sender: MemoryTask, address: Json) -> str | None:
+    return None if address["shared"] else sender.customer
 
 
 def _finite(seconds: float) -> float | None:
