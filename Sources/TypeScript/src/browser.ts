@@ -35,10 +35,13 @@ import type { CallOptions } from "./transport/transport.ts";
 import { type File, type FileReference, type FileSource, filesIn, withFiles } from "./values/file.ts";
 import { isRasterImage, UNKNOWN_TYPE } from "./values/file-names.ts";
 import { type Json, stringify } from "./values/json.ts";
+import { partsOf, type ReplyParts } from "./values/parts.ts";
+import { takerOf } from "./values/task.ts";
 
 export { type Stream, type StreamItem, Transcript } from "./client/streams.ts";
 export { AccessDenied, AmasError, APIError, Unavailable } from "./errors.ts";
 export { File, type FileReference } from "./values/file.ts";
+export type { DataPart, Source } from "./values/parts.ts";
 
 export interface ConversationOptions {
   url: string | readonly string[];
@@ -53,7 +56,10 @@ export interface ConversationOptions {
 export interface SendOptions {
   /** Such as the `files` of an input or of a drop. The token needs `fileMegabytes`. */
   files?: Iterable<Exclude<FileInput, string>>;
-  ifBusy?: "queue" | "reject";
+  /** `steer` offers the message to the running turn. The token needs `steer`. */
+  ifBusy?: "queue" | "reject" | "steer";
+  /** The turn's `ctx.messageContext`: any JSON, such as the page's address. */
+  context?: unknown;
   idempotencyKey?: string;
   /** Stops the uploads. A message that is already on its way may still add a turn. */
   signal?: AbortSignal;
@@ -67,10 +73,14 @@ export interface Turn {
   /** The files that were sent with the message. */
   files: File[];
   createdAt: Date;
+  /** The turn whose reply also covers this message, which has steered it. */
+  takenBy: string | null;
+  /** The failed or stopped turn that this one repeats. */
+  retries: string | null;
 }
 
 /** A turn's reply so far. */
-export interface Reply {
+export interface Reply extends ReplyParts {
   status: "running" | "waiting_approval" | "completed" | "failed" | "cancelled";
   /** The emitted strings, or else a returned one. It shrinks when items are discarded. */
   text: string;
@@ -82,6 +92,8 @@ export interface Reply {
   /** The files in `values` and `data`, each once. */
   files: File[];
   approvals: { request: string; subject: string; details: Json }[];
+  /** The turn that has taken this message. This reply is then completed and empty. */
+  takenBy: string | null;
 }
 
 /** A node does not hold a request for a turn that has an open approval. */
@@ -102,13 +114,27 @@ export class Conversation {
   }
 
   /** Uploads the files, and adds a turn once, however often the request is repeated. */
-  async send(value: unknown, { files, ifBusy, idempotencyKey, signal }: SendOptions = {}): Promise<{ id: string }> {
+  async send(
+    value: unknown,
+    { files, ifBusy, context, idempotencyKey, signal }: SendOptions = {},
+  ): Promise<{ id: string }> {
     const stored = await storeFiles(checkFiles(files), (upload) => this.#upload(upload, signal));
     signal?.throwIfAborted();
-    const fields = { value, files: stored, if_busy: ifBusy };
+    const fields = { value, files: stored, if_busy: ifBusy, context };
     // Without `Prefer`, the load balancer gives the cluster only 3 s to look the files up.
     const task = await this.#post(`${this.#path}/messages`, fields, idempotencyKey, stored && { prefer: "wait=0" });
     return { id: task.task_id };
+  }
+
+  /** Starts a new turn with the message of a failed or stopped one. A repeated call returns the same new turn. */
+  async retry(turnId: string): Promise<{ id: string }> {
+    return { id: (await this.#post(`${this.#path}/retry`, { task_id: turnId })).task_id };
+  }
+
+  /** Gives a finished turn a thumb up or down, which becomes its score `visitor`. */
+  async rate(turnId: string, rating: "up" | "down"): Promise<void> {
+    const body = stringify({ id: turnId, rating }, "the request");
+    await this.#request("/chat/feedback", { headers: { "content-type": "application/json" }, body }, unread);
   }
 
   /**
@@ -126,9 +152,11 @@ export class Conversation {
   /** The last public turns, or those before a turn's number, oldest first. */
   async turns({ limit = 20, before }: { limit?: number; before?: number } = {}): Promise<Turn[]> {
     const { turns } = await this.#request(`${this.#path}/turns${strongQuery({ limit, before })}`, {}, readJson);
-    return turns.reverse().map(({ task_id, created_at, ...turn }: Json) => ({
+    return turns.reverse().map(({ task_id, created_at, taken_by, ...turn }: Json) => ({
       id: task_id,
       createdAt: new Date(created_at),
+      takenBy: taken_by ?? null,
+      retries: null,
       files: [],
       ...withFiles(turn, this.#filesOf(task_id)),
     }));
@@ -156,6 +184,8 @@ export class Conversation {
         data,
         files: filesIn([values, data]),
         approvals: task.approvals,
+        takenBy: takerOf(task),
+        ...partsOf(values),
       };
       signal.throwIfAborted();
       onChange?.(reply);

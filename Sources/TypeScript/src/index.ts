@@ -13,5 +13,6 @@ export { durableTools } from "./worker/durable-tools.ts";
 export { type FilePart, filePart, type UserMessage, userMessage } from "./worker/file-parts.ts";
 export type { Logger } from "./worker/log.ts";
 export type { Approval, ApprovalOptions, Selected, SpawnOptions, When } from "./worker/operations.ts";
-export { streamReply } from "./worker/stream-reply.ts";
+export type { AskOptions, OtherConversation } from "./worker/other-conversation.ts";
+export { type StreamReplyOptions, streamReply } from "./worker/stream-reply.ts";
 export { Worker, type WorkerOptions } from "./worker/worker.ts";

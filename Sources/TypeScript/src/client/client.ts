@@ -6,22 +6,25 @@ import { sleep } from "../transport/http-failover.ts";
 import { readPath } from "../transport/local-files.ts";
 import type { ClientTransport } from "../transport/transport.ts";
 import { type File, type FileReference, withFiles } from "../values/file.ts";
-import type { Json } from "../values/json.ts";
-import type { Task, TaskFields } from "../values/task.ts";
+import { type Json, snakeCased } from "../values/json.ts";
+import { type Task, type TaskFields, taskOf } from "../values/task.ts";
 import {
   bodyOf,
   type ClientOptions,
   Connection,
+  type CustomerOptions,
+  type Destination,
   once,
   TRANSFER_SECONDS,
   type WaitOptions,
   withTimeForCopies,
 } from "./connection.ts";
-import { Conversation, type Owner } from "./conversation.ts";
+import { Conversation, type ConversationOptions, type Owner } from "./conversation.ts";
+import { type Erasure, eraseCustomer } from "./customers.ts";
 import { query, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.ts";
 import { readEvents, Stream } from "./streams.ts";
 
-export interface SubmitOptions extends TaskFields {
+export interface SubmitOptions extends TaskFields, CustomerOptions {
   /** The task's `ctx.files`. New ones are uploaded first. */
   files?: Iterable<FileInput>;
   idempotencyKey?: string;
@@ -29,6 +32,17 @@ export interface SubmitOptions extends TaskFields {
   traceparent?: string | null;
   /** Any other field of `POST /api/v1/tasks`, in camel case. */
   [field: string]: unknown;
+}
+
+export interface TaskFilters {
+  customer?: string;
+  status?: string;
+  /** A task must have all of them. */
+  tags?: readonly string[];
+  /** The default is 100. */
+  limit?: number;
+  /** Any other filter of `GET /api/v1/tasks`, in camel case. */
+  [filter: string]: unknown;
 }
 
 export interface DecisionOptions {
@@ -72,11 +86,16 @@ export interface BacktestOptions {
   signal?: AbortSignal;
 }
 
-const TASKS = { tasks: "/tasks", files: "/files" };
+const TASKS_PER_PAGE = 1_000;
 const BACKTEST_POLL_SECONDS = 0.5;
 const EVENTS_IDLE_SECONDS = 45;
 /** A move waits for a worker's dry replay. */
 const MOVE_SECONDS = 90;
+
+/** A `team` without a customer belongs only to the task. */
+function tasksOf({ customer, team }: CustomerOptions): Destination {
+  return { tasks: "/tasks", files: "/files", customer: customer === undefined ? undefined : { customer, team } };
+}
 
 /** Submits and follows tasks. */
 export class Client {
@@ -105,7 +124,7 @@ export class Client {
   /** Creates a task once, however often the request is repeated. */
   async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Task> {
     const fields = { ...options, title: options.title ?? taskType, taskType, parameters };
-    return this.#connection.submit(TASKS, fields);
+    return this.#connection.submit(tasksOf(options), fields);
   }
 
   /** Submits a task and waits for it. Throws `TaskFailed` unless it completes. */
@@ -114,12 +133,42 @@ export class Client {
     parameters: object = {},
     options: SubmitOptions & WaitOptions = {},
   ): Promise<Task<Data>> {
-    return this.#connection.run(TASKS, { ...options, title: options.title ?? taskType, taskType, parameters });
+    return this.#connection.run(tasksOf(options), {
+      ...options,
+      title: options.title ?? taskType,
+      taskType,
+      parameters,
+    });
   }
 
   /** The caller's conversation with this key, or that of a team or another user. Its first message creates it. */
-  conversation(agent: string, key: string, owner: Owner = {}): Conversation {
-    return new Conversation(this.#connection, agent, key, owner);
+  conversation(agent: string, key: string, options: ConversationOptions = {}): Conversation {
+    return new Conversation(this.#connection, agent, key, options);
+  }
+
+  /**
+   * Erases a customer's conversations, tasks, files and tokens, and returns when that has finished.
+   *
+   * @param customer The label that the application has given as `customer`.
+   * @param options The `team` or `user` that owns the customer, by default the caller. `timeout` and `signal` end only
+   * the wait.
+   */
+  eraseCustomer(customer: string, options: Owner & WaitOptions = {}): Promise<Erasure> {
+    return eraseCustomer(this.#connection, customer, options);
+  }
+
+  /** The newest tasks that match all filters. */
+  async tasks({ tags, limit = 100, ...filters }: TaskFilters = {}): Promise<Task[]> {
+    const tag = String(tags ?? "") || undefined;
+    const tasks: Task[] = [];
+    let cursor: string | undefined;
+    do {
+      const page = { limit: Math.min(limit - tasks.length, TASKS_PER_PAGE), cursor };
+      const found = await this.#connection.read(`/tasks${strongQuery({ ...snakeCased(filters), tag, ...page })}`);
+      tasks.push(...withFiles(found.tasks, this.#connection.files).map(taskOf));
+      cursor = found.next_cursor;
+    } while (cursor && tasks.length < limit);
+    return tasks;
   }
 
   async get<Data = Json>(taskId: string): Promise<Task<Data>> {
@@ -249,10 +298,10 @@ export class Client {
   }
 
   /** Uploads bytes or the file at a path, and returns `upload:ID` for a task's `target`. */
-  async upload(source: string | Uint8Array, options: { name?: string } = {}): Promise<string> {
+  async upload(source: string | Uint8Array, options: CustomerOptions & { name?: string } = {}): Promise<string> {
     const name = options.name ?? (typeof source === "string" && source.split(/[/\\]/).at(-1));
     if (!name) throw new TypeError("an upload of bytes needs a name, such as sales.csv");
-    const upload = await this.#connection.call("POST", `/uploads${query({ name })}`, {
+    const upload = await this.#connection.call("POST", `/uploads${query({ name, ...tasksOf(options).customer })}`, {
       body: (typeof source === "string" ? await readPath(source, this.loader) : source) as Uint8Array,
       headers: { "content-type": "application/octet-stream" },
       timeoutSeconds: TRANSFER_SECONDS,
@@ -265,10 +314,13 @@ export class Client {
    * it. The option `files` needs no such call.
    *
    * @param content Bytes, a `Blob`, or the path of a local file.
-   * @param options The file's `name`, and optionally its `mediaType`.
+   * @param options The file's `name`, and optionally its `mediaType` and its `customer`.
    */
-  async createFile(content: FileContent, options: FileOptions & { signal?: AbortSignal } = {}): Promise<File> {
-    return this.#connection.createFile(TASKS, uploadOf(content, options), options.signal);
+  async createFile(
+    content: FileContent,
+    options: FileOptions & CustomerOptions & { signal?: AbortSignal } = {},
+  ): Promise<File> {
+    return this.#connection.createFile(tasksOf(options), uploadOf(content, options), options.signal);
   }
 
   /**

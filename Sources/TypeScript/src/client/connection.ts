@@ -10,7 +10,7 @@ import type { CallOptions, ClientTransport } from "../transport/transport.ts";
 import { brand } from "../values/brands.ts";
 import { File, type FileReference, type FileSource, withFiles } from "../values/file.ts";
 import { type Json, parse, snakeCased, stringify } from "../values/json.ts";
-import { type Task, taskOf } from "../values/task.ts";
+import { type Task, takerOf, taskOf } from "../values/task.ts";
 import {
   filePath,
   isFinished,
@@ -35,6 +35,13 @@ export interface WaitOptions {
   signal?: AbortSignal;
 }
 
+/** Assigns an upload or a file to a customer, so that it is erased with that customer. */
+export interface CustomerOptions {
+  customer?: string;
+  /** The team that owns the customer. The default owner is the caller. */
+  team?: string;
+}
+
 /** The task of `client.run` or `conversation.ask` has failed or was cancelled. */
 export class TaskFailed extends AmasError {
   override name = "TaskFailed";
@@ -56,6 +63,8 @@ export interface Destination {
   tasks: string;
   files: string;
   owner?: object;
+  /** The further query fields of a new file. */
+  customer?: CustomerOptions;
 }
 
 export const TRANSFER_SECONDS = 70;
@@ -93,10 +102,13 @@ export class Connection {
   }
 
   /** An upload is safe to repeat without an idempotency key, because the content determines the file's ID. */
-  async createFile({ files, owner }: Destination, upload: Upload, signal?: AbortSignal): Promise<File> {
+  async createFile({ files, owner, customer }: Destination, upload: Upload, signal?: AbortSignal): Promise<File> {
     const body = await bytesOf(upload, (path) => readPath(path, this.#loader));
     const options = { body, headers: UPLOAD_HEADERS, timeoutSeconds: TRANSFER_SECONDS, signal };
-    return new File(await this.call("POST", files + uploadQuery(upload, owner), options), this.files);
+    return new File(
+      await this.call("POST", files + uploadQuery(upload, { ...owner, ...customer }), options),
+      this.files,
+    );
   }
 
   /** Uploads the new ones of `files`, and then creates a task or a turn once. */
@@ -133,7 +145,9 @@ export class Connection {
     let task = await this.submit(destination, fields, deadline);
     if (!isFinished(task.status)) task = await this.wait(task.id, { timeout: deadline - now(), signal: fields.signal });
     if (task.status !== "completed") throw new TaskFailed(task);
-    return task;
+    // A turn that has taken a message completes together with the message's task.
+    const taker = takerOf(task.document);
+    return taker ? this.task("GET", taskPath(taker) + strongQuery(), { signal: fields.signal }) : task;
   }
 
   async wait(taskId: string, { timeout = Infinity, signal }: WaitOptions): Promise<Task> {
@@ -173,6 +187,7 @@ function traceHeaders(traceparent: string | null | undefined): Record<string, st
   return traceparent !== null && carrier.traceparent ? { traceparent: carrier.traceparent } : {};
 }
 
-function now(): number {
+/** A monotonic time in seconds. */
+export function now(): number {
   return performance.now() / 1_000;
 }

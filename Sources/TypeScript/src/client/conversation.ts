@@ -4,18 +4,32 @@ import { withFiles } from "../values/file.ts";
 import { restoreItems } from "../values/history-items.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
-import { bodyOf, type Connection, type Destination, type WaitOptions } from "./connection.ts";
-import { conversationPath, query } from "./requests.ts";
+import { bodyOf, type Connection, type Destination, once, type WaitOptions, withTimeForCopies } from "./connection.ts";
+import { conversationPath, query, strongQuery } from "./requests.ts";
 
 export interface Owner {
   team?: string;
   user?: string;
 }
 
+export interface ConversationOptions extends Owner {
+  /** Labels the conversation, its turns and its files. A conversation's first label stays. */
+  customer?: string;
+}
+
+/** What `set` replaces. An omitted member stays as it is. */
+export interface ConversationChange {
+  state?: Json;
+  history?: readonly Json[];
+}
+
 export interface TurnOptions extends TaskFields {
   /** The turn's `ctx.files`. New ones are uploaded first. */
   files?: Iterable<FileInput>;
-  ifBusy?: "queue" | "reject" | "interrupt";
+  /** `steer` offers the message to the running turn, and queues it unless that takes it with `ctx.newMessages`. */
+  ifBusy?: "queue" | "reject" | "interrupt" | "steer";
+  /** The turn's `ctx.messageContext`: any JSON of up to 64 KiB. */
+  context?: unknown;
   /** Shows the turn to the holders of the conversation's tokens. */
   public?: boolean;
   idempotencyKey?: string;
@@ -33,6 +47,8 @@ export interface TokenLimits {
   connections?: number;
   /** How much its holder may upload in sum. The default is nothing. */
   fileMegabytes?: number;
+  /** Lets its holder send with `ifBusy: "steer"`. */
+  steer?: boolean;
 }
 
 const HISTORY_PAGE_ITEMS = 500;
@@ -43,31 +59,73 @@ export class Conversation {
   readonly key: string;
   readonly #connection: Connection;
   readonly #owner: Owner;
+  readonly #customer: string | undefined;
   readonly #path: string;
   readonly #destination: Destination;
 
-  constructor(connection: Connection, agent: string, key: string, owner: Owner) {
+  constructor(connection: Connection, agent: string, key: string, { customer, ...owner }: ConversationOptions) {
     this.agent = agent;
     this.key = key;
     this.#connection = connection;
     this.#owner = owner;
+    this.#customer = customer;
     this.#path = conversationPath(agent, key);
-    this.#destination = { tasks: `${this.#path}/messages`, files: `${this.#path}/files`, owner };
+    this.#destination = {
+      tasks: `${this.#path}/messages`,
+      files: `${this.#path}/files`,
+      owner,
+      customer: { customer },
+    };
   }
 
   /** Adds a turn once, however often the request is repeated. */
   async send(value: unknown, options: TurnOptions = {}): Promise<Task> {
-    return this.#connection.submit(this.#destination, { value, ...options });
+    return this.#connection.submit(this.#destination, { value, customer: this.#customer, ...options });
   }
 
-  /** Sends a message, and returns what the agent returns. Throws `TaskFailed` unless the turn completes. */
+  /**
+   * Sends a message, and returns what the agent returns: in the message's turn, or in the turn that has taken it. Throws
+   * `TaskFailed` unless the turn completes.
+   */
   async ask<Data = Json>(value: unknown, options: TurnOptions & WaitOptions = {}): Promise<Data> {
-    return (await this.#connection.run(this.#destination, { value, ...options })).data;
+    return (await this.#connection.run(this.#destination, { value, customer: this.#customer, ...options })).data;
+  }
+
+  /**
+   * Starts a new turn with the message of a failed or cancelled one, and returns its task. A repeated call for the same
+   * turn returns the same new one.
+   *
+   * @param taskId The turn to retry. The default is the newest.
+   */
+  async retry(taskId?: string): Promise<Task> {
+    const owner = this.#owner;
+    // After a lost response, the newest turn would be the retry itself.
+    const id =
+      taskId ??
+      (await this.#connection.read(`${this.#path}/turns${strongQuery({ ...owner, limit: 1 })}`)).turns[0]?.task_id;
+    return this.#connection.task("POST", `${this.#path}/retry${query(owner)}`, once({ taskId: id }));
+  }
+
+  /** The API's document of the conversation, with its `revision`, `status` and `state`. It is null if there is none. */
+  async get(): Promise<Json> {
+    return withFiles(await this.#request("GET", ""), this.#connection.files);
+  }
+
+  /**
+   * Sets the state or replaces the history between turns, and returns the conversation's new document.
+   *
+   * @param revision From `get`. If the conversation has changed since, the call throws `APIError` with the status 409.
+   * @param change The JSON of the new `state`, of the new `history`, or both.
+   */
+  async set(revision: string, change: ConversationChange): Promise<Json> {
+    const request = withTimeForCopies(once({ revision, ...change }));
+    const document = await this.#connection.call("PATCH", this.#path + query(this.#owner), request);
+    return withFiles(document, this.#connection.files);
   }
 
   /** The JSON of the state after the last completed turn. It is empty if the conversation does not exist. */
   async state(): Promise<Json> {
-    return withFiles((await this.#request("GET", ""))?.state ?? {}, this.#connection.files);
+    return (await this.get())?.state ?? {};
   }
 
   /**
@@ -106,7 +164,7 @@ export class Conversation {
 
   /** Creates a token with which a web page uses this conversation. */
   async token(limits: TokenLimits = {}): Promise<string> {
-    const body = bodyOf({ ...limits, agent: this.agent, key: this.key, ...this.#owner });
+    const body = bodyOf({ ...limits, agent: this.agent, key: this.key, customer: this.#customer, ...this.#owner });
     return (await this.#connection.call("POST", "/auth/conversation-tokens", { body })).token;
   }
 

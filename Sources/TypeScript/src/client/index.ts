@@ -11,7 +11,15 @@ export {
   type ResumeOptions,
   type Settlement,
   type SubmitOptions,
+  type TaskFilters,
 } from "./client.ts";
-export { type ClientOptions, TaskFailed, type WaitOptions } from "./connection.ts";
-export type { Conversation, TokenLimits, TurnOptions } from "./conversation.ts";
+export { type ClientOptions, type CustomerOptions, TaskFailed, type WaitOptions } from "./connection.ts";
+export type {
+  Conversation,
+  ConversationChange,
+  ConversationOptions,
+  TokenLimits,
+  TurnOptions,
+} from "./conversation.ts";
+export type { Erasure } from "./customers.ts";
 export { type Stream, type StreamItem, Transcript } from "./streams.ts";

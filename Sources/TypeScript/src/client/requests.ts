@@ -5,7 +5,7 @@ import { type FileReference, isReference } from "../values/file.ts";
 export const LONG_POLL_SECONDS = 10;
 /** A node that has too many waiting requests responds at once. */
 export const SHORTEST_POLL_SECONDS = 0.2;
-const CONVERSATION_KEY_BYTES = 256;
+export const CONVERSATION_KEY_BYTES = 256;
 
 export function isFinished(status: string): boolean {
   return status === "completed" || status === "failed" || status === "cancelled";

@@ -93,9 +93,13 @@ export class Backtest implements BacktestHooks {
     if (step?.options.readOnly && (!entry || this.#runsAgain(step, entry))) {
       return this.#run(call, step, entry ?? namesake);
     }
+    if (!entry && operation.valueWithoutRecord !== undefined) {
+      const assumed = { name: call.name, sequence: 0, value: operation.valueWithoutRecord, notes: {} };
+      return this.#deliver(call, operation, assumed, undefined, assumed);
+    }
     if (!entry) throw this.#divergence(call, operation, namesake);
     if (this.#hadCalledModel(entry)) this.#hidden.push(entry.name);
-    if (step && !isClock(step)) this.#compareReused(call, step, entry);
+    if (step && !isObservation(step)) this.#compareReused(call, step, entry);
     this.#swaps.add(call, entry, Boolean(step?.options.readOnly));
     const items: unknown[] = entry.notes.items ? await this.#attempt.history.read(entry.notes.items) : [];
     for (const item of items) this.#attempt.stream.add(call.branch.level.part, stringify(item));
@@ -144,7 +148,7 @@ export class Backtest implements BacktestHooks {
   }
 
   #runsAgain(step: Step, entry: Entry): boolean {
-    if (isClock(step)) return false;
+    if (isObservation(step)) return false;
     return this.#hadCalledModel(entry) || !this.#isFromThisCode(entry.notes) || step.input !== entry.notes.input;
   }
 
@@ -209,7 +213,7 @@ export class Backtest implements BacktestHooks {
 
   #matchByInput(call: Call, step: Step, namesake: Entry | undefined): Entry | undefined {
     const { input } = step;
-    if (isClock(step)) return namesake;
+    if (isObservation(step)) return namesake;
     if (input !== undefined && input === namesake?.notes.input) return namesake;
     if (input !== undefined && (!namesake || namesake.notes.input !== undefined)) {
       const { identity } = step.recordedNotes;
@@ -291,8 +295,8 @@ export class Backtest implements BacktestHooks {
   }
 }
 
-function isClock({ options }: Step): boolean {
-  return options[RECORDED_AS]?.isClock ?? false;
+function isObservation({ options }: Step): boolean {
+  return options[RECORDED_AS]?.isObservation ?? false;
 }
 
 function textOf(operation: Operation): string {

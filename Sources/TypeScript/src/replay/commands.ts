@@ -1,4 +1,4 @@
-/** Checkpoints whose effect the cluster has in the same commit: it starts or cancels a task. */
+/** Checkpoints whose effect the cluster has in the same commit: it starts or cancels a task, or takes messages. */
 
 import { Cancelled, NonRetryableError } from "../errors.ts";
 import { renew } from "../transport/heartbeats.ts";

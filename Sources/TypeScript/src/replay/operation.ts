@@ -1,5 +1,6 @@
 /** What a checkpoint, a wait and a command each implement. `calls.ts` has the part that they share. */
 
+import type { Json } from "../values/json.ts";
 import type { Entry } from "./history.ts";
 import type { Key } from "./names.ts";
 import type { Call, Outcome } from "./tree.ts";
@@ -23,6 +24,8 @@ export interface Operation {
   input?: string;
   /** What a backtest shows of a call without a record. */
   arguments?: unknown;
+  /** The stored value that a backtest assumes for a call without a record, instead of diverging. */
+  valueWithoutRecord?: Json;
   /** Whether the next call of this name may begin before this one has finished. */
   mayOverlap?: boolean;
   /** Whether the waits for a message in its function stay open when its branch goes on. */

@@ -69,8 +69,8 @@ export interface ToolStepOptions extends StepOptions {
     action?: unknown;
     /** The part of the input that identifies the call. */
     identity?: unknown;
-    /** The function reads the clock, so a backtest uses its record whatever has changed. */
-    isClock?: boolean;
+    /** The function reads the clock or another conversation, so a backtest uses its record whatever has changed. */
+    isObservation?: boolean;
   };
 }
 
@@ -172,7 +172,7 @@ export class Step implements Operation {
   /** Waits until the function may use `ctx.directory`. */
   async beginAccess(call: Call): Promise<void> {
     const { readOnly, [IS_RACE]: isRace, [RECORDED_AS]: recordedAs } = this.options;
-    if (recordedAs?.isClock) return;
+    if (recordedAs?.isObservation) return;
     const use = readOnly ? "read" : "write";
     this.#directory = this.#attempt.directory?.accessFor(call, isRace ? "race" : use);
     await this.#directory?.begin();

@@ -9,7 +9,7 @@ import { RawJson, stringify } from "../values/json.ts";
 const INTERVAL_MILLISECONDS = 25;
 const ITEM_BYTES = 64 << 10;
 /** Each piece of a longer string fits into an item, even if all its characters are escaped. */
-const PIECES = /.{1,10000}/gsu;
+export const PIECES = /.{1,10000}/gsu;
 /** In characters, each of which has up to three bytes. */
 const REQUEST_LENGTH = 96 << 10;
 const WRITE_OVERHEAD = 512;

@@ -1,6 +1,7 @@
 /** What a recorded task has emitted, in a form that a backtest can compare. The stream itself expires. */
 
 import { type Json, parse, stringify } from "../values/json.ts";
+import { isReasoning } from "../values/parts.ts";
 import { clean, digestOfValue } from "../values/text.ts";
 
 /** Of one outermost checkpoint. */
@@ -38,11 +39,14 @@ export function compareTranscripts(before: Json[][], after: Json[][], isParallel
   };
 }
 
-/** Adjacent strings count as one text, because a model's tokens vary. */
+/** Adjacent strings count as one text, as does adjacent reasoning, because a model's tokens vary. */
 function merged(items: Json[]): Json[] {
   const result: Json[] = [];
   for (const item of items) {
-    if (typeof item === "string" && typeof result.at(-1) === "string") result[result.length - 1] += item;
+    const last = result.at(-1);
+    if (typeof item === "string" && typeof last === "string") result[result.length - 1] += item;
+    else if (isReasoning(item) && isReasoning(last))
+      result[result.length - 1] = { ...last, text: last.text + item.text };
     else if (item !== "") result.push(item);
   }
   return result;

@@ -1,5 +1,7 @@
 import { randomUUID } from "node:crypto";
+import { conversationPath } from "../client/requests.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
+import { MemoryConversation } from "./conversation.ts";
 import { MemoryFiles } from "./files.ts";
 import { MemoryTask, type Status, type TurnConversation } from "./task.ts";
 
@@ -15,7 +17,9 @@ export class MemoryCluster {
   now = Date.now();
   readonly tasks: MemoryTask[] = [];
   /** By `upload:ID`. */
-  readonly uploads = new Map<string, { name: string; content: Uint8Array }>();
+  readonly uploads = new Map<string, { name: string; content: Uint8Array; customer?: string }>();
+  /** By their paths in the API. */
+  readonly conversations = new Map<string, MemoryConversation>();
   readonly files = new MemoryFiles();
   readonly queue = new Set<MemoryTask>();
   readonly leases = new Map<string, MemoryTask>();
@@ -29,6 +33,39 @@ export class MemoryCluster {
   constructor(agents: ReadonlyMap<string, { definition: Json }>, delaysRetries = false) {
     this.agents = agents;
     this.delaysRetries = delaysRetries;
+  }
+
+  /** A conversation without turns does not exist yet. */
+  conversation(agent: string, key: string): MemoryConversation {
+    const path = conversationPath(agent, key);
+    const conversation = this.conversations.get(path) ?? new MemoryConversation(agent, key);
+    this.conversations.set(path, conversation);
+    return conversation;
+  }
+
+  /** Returns the number of its erased files. */
+  deleteConversation(conversation: MemoryConversation): number {
+    conversation.turns = [];
+    conversation.customer = null;
+    conversation.commit({ state: null, replace: true, directory: [] });
+    const unfinished = this.tasks.filter((task) => task.root.conversation === conversation && !task.finishedSequence);
+    for (const task of unfinished) this.finish(task, "cancelled", "the conversation was deleted");
+    return this.files.erase(conversation);
+  }
+
+  /** Returns the numbers of what it has erased. */
+  eraseCustomer(customer: string): { conversations: number; tasks: number; files: number } {
+    const tasks = this.tasks.filter((task) => task.customer === customer);
+    const conversations = [...this.conversations.values()].filter((each) => each.customer === customer);
+    let files = this.files.erase(customer);
+    for (const conversation of conversations) files += this.deleteConversation(conversation);
+    for (const task of tasks) {
+      if (!task.finishedSequence) this.finish(task, "cancelled", "the customer was erased");
+      files += this.files.erase(task);
+      this.tasks.splice(this.tasks.indexOf(task), 1);
+    }
+    for (const [id, upload] of this.uploads) if (upload.customer === customer && this.uploads.delete(id)) files++;
+    return { conversations: conversations.length, tasks: tasks.length, files };
   }
 
   submit(agent: string, fields: Json, conversation?: TurnConversation): MemoryTask {
@@ -52,9 +89,9 @@ export class MemoryCluster {
     return task;
   }
 
-  upload(content: Uint8Array, name: string): string {
+  upload(content: Uint8Array, name: string, customer?: string): string {
     const upload = `upload:${randomUUID().replaceAll("-", "")}`;
-    this.uploads.set(upload, { name, content: Uint8Array.from(content) });
+    this.uploads.set(upload, { name, content: Uint8Array.from(content), customer });
     return upload;
   }
 
@@ -110,6 +147,12 @@ export class MemoryCluster {
     this.review(task);
   }
 
+  /** A user's cancellation. Unlike an interruption, it also cancels the messages that steer a turn. */
+  stop(task: MemoryTask): void {
+    for (const turn of task.steeringTurns) this.cancel(turn);
+    this.cancel(task);
+  }
+
   cancel(task: MemoryTask): void {
     if (!task.finishedSequence && !task.isCancelling) {
       const grace = task.claims > 0 ? this.agents.get(task.agent)?.definition.cancel_grace_seconds : 0;
@@ -157,11 +200,11 @@ export class MemoryCluster {
   }
 
   finish(task: MemoryTask, status: Status, error: string | null = null): void {
-    task.error = error;
-    task.finishedSequence = ++this.#finished;
-    task.finishedAt = this.now;
-    for (const wait of task.waits.values()) delete wait.approval;
-    this.move(task, status);
+    this.#end(task, status, error);
+    for (const turn of task.steeringTurns) {
+      if (status === "completed" && turn.steering?.isTaken) this.#end(turn, status);
+      else turn.steering = undefined;
+    }
     if (task.conversation?.current?.status === "held") this.move(task.conversation.current, "queued");
     if (task.parent) this.review(task.parent);
   }
@@ -192,6 +235,14 @@ export class MemoryCluster {
       const timer = setTimeout(end, milliseconds, false).unref();
       this.listeners.add(listener);
     });
+  }
+
+  #end(task: MemoryTask, status: Status, error: string | null = null): void {
+    task.error = error;
+    task.finishedSequence = ++this.#finished;
+    task.finishedAt = this.now;
+    for (const wait of task.waits.values()) delete wait.approval;
+    this.move(task, status);
   }
 
   #startDeadline(task: MemoryTask): void {

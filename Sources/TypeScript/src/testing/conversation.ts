@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { APIError } from "../errors.ts";
 import type { Json } from "../values/json.ts";
 import type { MemoryTask } from "./task.ts";
 
@@ -12,10 +13,12 @@ export class MemoryConversation {
   readonly key: string;
   /** Their fields have `sender`, and the message as `value`. */
   turns: MemoryTask[] = [];
+  customer: string | null = null;
   state: Json = null;
   history: Json[] = [];
   /** The snapshot of its directory. */
   packs: string[] = [];
+  #revision = randomUUID();
   readonly #directoryKey = `conversation-${randomUUID()}`;
 
   constructor(agent: string, key: string) {
@@ -27,17 +30,81 @@ export class MemoryConversation {
     return this.turns.find((task) => !task.finishedSequence);
   }
 
+  /** The turns without those whose messages another one has taken. */
+  get #ownTurns(): MemoryTask[] {
+    return this.turns.filter((task) => !task.takenBy);
+  }
+
+  /** The conversation as `GET` returns it. */
+  document(): Json {
+    const { agent, key, customer, state, current } = this;
+    let status = this.#ownTurns.at(-1)?.status === "failed" ? "failed" : "idle";
+    if (current)
+      status = [...current.waits.values()].some((wait) => wait.approval && !wait.decision)
+        ? "waiting_approval"
+        : "running";
+    const sizes = { turns: this.turns.length, history_length: this.history.length };
+    return { agent, key, customer, status, state, revision: this.#revision, ...sizes };
+  }
+
+  /** Takes the customer of a message. The first one stays. */
+  label(customer: string | undefined): void {
+    if (customer !== undefined && this.customer !== null && customer !== this.customer) {
+      throw wrongState("the conversation belongs to another customer");
+    }
+    this.customer ??= customer ?? null;
+  }
+
+  /** Offers the message of a new turn to the running one, if it may steer that. */
+  offer(task: MemoryTask): void {
+    const turn = this.current;
+    if (!turn || turn === task || task.fields.files.length > 0) return;
+    if (task.isPublic === turn.isPublic && (turn.isFromToken || !task.isFromToken))
+      task.steering = { turn, isTaken: false };
+  }
+
+  /** Throws unless a new turn may repeat this one. */
+  checkRetry(task: MemoryTask): void {
+    if (task.status !== "failed" && task.status !== "cancelled") {
+      throw wrongState("only a failed or cancelled turn can be retried");
+    }
+    const turns = this.#ownTurns;
+    if (turns.slice(turns.indexOf(task)).some(({ status }) => status === "completed")) {
+      throw wrongState("a later turn has completed");
+    }
+    if (
+      [...task.checkpoints.values()].some(
+        ({ once, pending }) => (once && pending) || (once === "unknown" && task.unknownCheckpoint),
+      )
+    ) {
+      throw wrongState("the turn has a checkpoint with once whose outcome is unknown; settle it");
+    }
+  }
+
+  /** Sets the state or replaces the history between turns. */
+  set(revision: string, { state, history }: Json): void {
+    if (state === undefined && history === undefined) {
+      throw new APIError(422, { type: "validation", detail: "state or history is required" });
+    }
+    if (this.current) throw wrongState("the conversation has an unfinished turn");
+    if (revision !== this.#revision) throw wrongState("the revision is not current; read the conversation again");
+    this.commit({ state, append: history, replace: history !== undefined });
+  }
+
   /** The `conversation` of a turn's job. */
   opening(task: MemoryTask): Json {
-    const { sender, value: message = null, files } = task.fields;
+    const { sender, value: message = null, files, context } = task.fields;
     const position = this.turns.indexOf(task);
-    const earlier = this.turns.slice(0, position).slice(-UNFINISHED_TURNS);
+    const earlier = this.turns
+      .slice(0, position)
+      .filter((each) => !each.takenBy)
+      .slice(-UNFINISHED_TURNS);
     const unfinished = earlier.slice(earlier.findLastIndex((each) => each.status === "completed") + 1).map(describe);
     const exported = task.exported?.conversation?.start;
     const turn = {
       key: this.key,
       turn: exported?.turn ?? position + 1,
-      public: task.fields.public || sender.startsWith("token:"),
+      public: task.isPublic,
     };
     const memory = {
       state: this.state,
@@ -47,7 +114,7 @@ export class MemoryConversation {
     };
     return {
       ...turn,
-      start: { ...turn, sender, message, files, ...memory },
+      start: { ...turn, sender, message, files, context, ...memory },
       history_tail: this.history.slice(-TAIL_ITEMS),
     };
   }
@@ -59,10 +126,15 @@ export class MemoryConversation {
   }
 
   commit({ state = this.state, append = [], replace, directory = this.packs }: Json = {}): void {
+    this.#revision = randomUUID();
     this.packs = directory;
     this.state = state;
     this.history = replace ? append : [...this.history, ...append];
   }
+}
+
+function wrongState(detail: string): APIError {
+  return new APIError(409, { type: "wrong_state", detail });
 }
 
 function describe(task: MemoryTask): Json {

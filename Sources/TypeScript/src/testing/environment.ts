@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SubmitOptions } from "../client/client.ts";
-import type { TurnOptions } from "../client/conversation.ts";
-import { conversationPath } from "../client/requests.ts";
+import type { ConversationChange, TurnOptions } from "../client/conversation.ts";
+import type { Erasure } from "../client/customers.ts";
 import { directorySettings } from "../directory/options.ts";
 import { APIError } from "../errors.ts";
 import {
@@ -21,7 +21,8 @@ import type { Action } from "../worker/context.ts";
 import type { Agent, AgentOptions } from "../worker/definitions.ts";
 import { checkOptions } from "../worker/operations.ts";
 import { Worker } from "../worker/worker.ts";
-import { MemoryConversation } from "./conversation.ts";
+import { copy } from "./cluster.ts";
+import type { MemoryConversation } from "./conversation.ts";
 import { type DirectoryFiles, filesOfSnapshot } from "./directory.ts";
 import { Driver, type EnvironmentOptions, ReplayError } from "./driver.ts";
 import { readStep, restore } from "./export.ts";
@@ -30,7 +31,6 @@ import { Run } from "./run.ts";
 /** Runs the agents of workers against a cluster in memory. Every action returns when all tasks have finished or wait. */
 export class Environment {
   readonly #agents: Map<string, Agent>;
-  readonly #conversations = new Map<string, MemoryConversation>();
   readonly #driver: Driver;
   readonly #start: number;
 
@@ -82,26 +82,30 @@ export class Environment {
   async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Run> {
     if (this.#hasTurns(taskType)) throw new Error(`the agent ${taskType} takes only messages; use env.conversation`);
     const { cluster } = this.#driver;
-    const files = options.files && (await storeFiles(checkFiles(options.files), (each) => cluster.files.upload(each)));
+    const upload = (each: Upload): Promise<File> => cluster.files.upload(each, options.customer);
+    const files = options.files && (await storeFiles(checkFiles(options.files), upload));
     const task = cluster.accept(taskType, { ...snakeCased(options), parameters, files });
     await this.#driver.settle();
     return new Run(this.#driver, task);
   }
 
   /** Stores the file at a path, or bytes. Returns `upload:ID` for a task's `target` or parameters. */
-  async upload(source: string | Uint8Array, options: { name?: string } = {}): Promise<string> {
-    if (typeof source !== "string") return this.#driver.cluster.upload(source, options.name ?? "");
-    return this.#driver.cluster.upload(await readFile(source), options.name ?? source);
+  async upload(
+    source: string | Uint8Array,
+    { name, customer }: { name?: string; customer?: string } = {},
+  ): Promise<string> {
+    if (typeof source !== "string") return this.#driver.cluster.upload(source, name ?? "", customer);
+    return this.#driver.cluster.upload(await readFile(source), name ?? source, customer);
   }
 
   /**
    * Stores a file for parameters or a message, as `client.createFile` does.
    *
    * @param content Bytes, a `Blob`, or the path of a local file.
-   * @param options The file's `name`, and optionally its `mediaType`.
+   * @param options The file's `name`, and optionally its `mediaType` and its `customer`.
    */
-  async createFile(content: FileContent, options: FileOptions = {}): Promise<File> {
-    return this.#driver.cluster.files.upload(uploadOf(content, options));
+  async createFile(content: FileContent, options: FileOptions & { customer?: string } = {}): Promise<File> {
+    return this.#driver.cluster.files.upload(uploadOf(content, options), options.customer);
   }
 
   /**
@@ -113,12 +117,19 @@ export class Environment {
     return this.#driver.cluster.files.source.read(file);
   }
 
-  conversation(agent: string, key: string): Conversation {
+  /** The conversation with this key, as `client.conversation` returns it. Its first message creates it. */
+  conversation(agent: string, key: string, options: { customer?: string } = {}): Conversation {
     if (!this.#hasTurns(agent)) throw new Error(`the agent ${agent} needs the option conversation: true`);
-    const path = conversationPath(agent, key);
-    const stored = this.#conversations.get(path) ?? new MemoryConversation(agent, key);
-    this.#conversations.set(path, stored);
-    return new Conversation(this.#driver, stored);
+    return new Conversation(this.#driver, this.#driver.cluster.conversation(agent, key), options.customer);
+  }
+
+  /** Erases a customer's conversations, tasks and files, as `client.eraseCustomer` does. */
+  async eraseCustomer(customer: string): Promise<Erasure> {
+    const { cluster } = this.#driver;
+    const time = new Date(cluster.now).toJSON();
+    const counts = cluster.eraseCustomer(customer);
+    await this.#driver.settle();
+    return { status: "finished", started_at: time, finished_at: time, ...counts, tokens: 0 };
   }
 
   /**
@@ -156,11 +167,13 @@ export class Environment {
 export class Conversation {
   readonly #driver: Driver;
   readonly #stored: MemoryConversation;
+  readonly #customer: string | undefined;
 
   /** @internal */
-  constructor(driver: Driver, stored: MemoryConversation) {
+  constructor(driver: Driver, stored: MemoryConversation, customer?: string) {
     this.#driver = driver;
     this.#stored = stored;
+    this.#customer = customer;
   }
 
   async send(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Run> {
@@ -169,21 +182,61 @@ export class Conversation {
     const upload = (each: Upload): Promise<File> => cluster.files.upload(each, this.#stored);
     const files = options.files && (await storeFiles(checkFiles(options.files), upload));
     const { agent, current, turns } = this.#stored;
-    if (!["queue", "reject", "interrupt"].includes(ifBusy))
-      throw new TypeError("ifBusy must be queue, reject or interrupt");
+    if (!["queue", "reject", "interrupt", "steer"].includes(ifBusy))
+      throw new TypeError("ifBusy must be queue, reject, interrupt or steer");
     const earlier = idempotencyKey && turns.find((task) => task.fields.idempotency_key === idempotencyKey);
     if (earlier) return new Run(this.#driver, earlier);
     if (current && ifBusy === "reject") {
       throw new APIError(409, { type: "conflict", detail: "the conversation has an unfinished turn" });
     }
+    this.#stored.label(this.#customer);
     const task = cluster.accept(agent, { ...snakeCased(options), value, files, sender: user }, this.#stored);
     if (current && ifBusy === "interrupt") cluster.cancel(current);
+    if (ifBusy === "steer") this.#stored.offer(task);
     await this.#driver.settle();
     return new Run(this.#driver, task);
   }
 
   async ask<Data = Json>(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Data> {
-    return (await this.send(value, options)).result();
+    const run = await this.send(value, options);
+    const data = await run.result<Data>();
+    return run.takenBy ? run.takenBy.result() : data;
+  }
+
+  /**
+   * Starts a new turn with the message of a failed or cancelled one.
+   *
+   * @param taskId The `id` of that turn's `Run`. The default is the newest turn.
+   */
+  async retry(taskId?: string): Promise<Run> {
+    const { agent, turns } = this.#stored;
+    const failed = taskId === undefined ? turns.at(-1) : turns.find(({ id }) => id === taskId);
+    if (!failed) throw new APIError(404, { type: "not_found", detail: "the conversation has no such turn" });
+    let task = turns.find(({ retries }) => retries === failed);
+    if (!task) {
+      this.#stored.checkRetry(failed);
+      task = this.#driver.cluster.submit(agent, { ...failed.fields, idempotency_key: undefined }, this.#stored);
+      task.retries = failed;
+    }
+    await this.#driver.settle();
+    return new Run(this.#driver, task);
+  }
+
+  /** The conversation's document, with its `revision`, `status` and `state`. It is null before the first message. */
+  async get(): Promise<Json> {
+    return this.#stored.turns.length > 0 ? this.#driver.cluster.files.decode(this.#stored.document()) : null;
+  }
+
+  /**
+   * Sets the state or replaces the history between turns, and returns the conversation's new document.
+   *
+   * @param revision From `get`.
+   * @param change The JSON of the new `state`, of the new `history`, or both.
+   */
+  async set(revision: string, change: ConversationChange): Promise<Json> {
+    this.#stored.set(revision, copy(change));
+    this.#driver.cluster.files.share(copy(change), this.#stored);
+    return this.get();
   }
 
   async state(): Promise<Json> {
@@ -201,14 +254,7 @@ export class Conversation {
   }
 
   async delete(): Promise<void> {
-    const { cluster } = this.#driver;
-    this.#stored.turns = [];
-    this.#stored.commit({ state: null, replace: true, directory: [] });
-    cluster.files.erase(this.#stored);
-    const unfinished = cluster.tasks.filter(
-      (task) => task.root.conversation === this.#stored && !task.finishedSequence,
-    );
-    for (const task of unfinished) cluster.finish(task, "cancelled", "the conversation was deleted");
+    this.#driver.cluster.deleteConversation(this.#stored);
     await this.#driver.settle();
   }
 }

@@ -26,10 +26,12 @@ export function restore(cluster: MemoryCluster, step: Json): MemoryTask {
   const start = step.conversation?.start;
   const conversation = start && new MemoryConversation(job.agent, start.key);
   conversation?.commit({ state: start.state, append: step.conversation.history, directory: start.directory?.packs });
+  conversation?.label(job.customer ?? undefined);
   const turn = start && {
     sender: start.sender,
     value: start.message,
     files: start.files,
+    context: start.context,
     public: step.conversation.public,
   };
   const task = cluster.submit(job.agent, { parameters: job.parameters, ...turn }, conversation);

@@ -10,8 +10,8 @@ import { File, type FileReference, filesIn, idOfPlaceholder, withFiles } from ".
 import * as names from "../values/file-names.ts";
 import type { Json } from "../values/json.ts";
 
-/** A root task or a conversation. `undefined` is the test itself, which may read every file. */
-type Owner = object | undefined;
+/** A root task, a conversation or a customer. `undefined` is the test itself, which may read every file. */
+type Owner = object | string | undefined;
 
 interface Entry {
   reference: FileReference;
@@ -96,10 +96,10 @@ export class MemoryFiles {
     });
   }
 
-  /** Copies the files that the test names in JSON. */
-  share(json: Json, owner: Owner): void {
+  /** Copies the files that a sender names in JSON and may read. The default sender is the test. */
+  share(json: Json, owner: Owner, sender?: Owner): void {
     for (const { id } of filesIn(json)) {
-      const entry = this.#find(undefined, id);
+      const entry = this.#find(sender, id);
       if (entry) this.#filesOf(owner).entries.set(id, entry);
     }
   }
@@ -111,8 +111,11 @@ export class MemoryFiles {
       entries.set(reference.id, this.#find(undefined, reference.id) ?? { reference });
   }
 
-  erase(owner: Owner): void {
+  /** Returns the number of the owner's files. */
+  erase(owner: Owner): number {
+    const count = this.#owners.get(owner)?.entries.size ?? 0;
     this.#owners.delete(owner);
+    return count;
   }
 
   /** Puts the bytes in place of each placeholder of a model request. Unlike the gateway, it keeps the block's form. */

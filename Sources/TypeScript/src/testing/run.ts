@@ -75,6 +75,17 @@ export class Run {
     return [...this.#task.children.values()].map((child) => new Run(this.#driver, child));
   }
 
+  /** The turn that has taken this turn's message with `ctx.newMessages`, and has completed. */
+  get takenBy(): Run | undefined {
+    const { takenBy } = this.#task;
+    return takenBy && new Run(this.#driver, takenBy);
+  }
+
+  /** Its `ctx.customer`. */
+  get customer(): string | null {
+    return this.#task.customer;
+  }
+
   /** The first request that awaits a decision. */
   get approval(): ApprovalRequest | undefined {
     return this.approvals[0];
@@ -114,7 +125,7 @@ export class Run {
   }
 
   async cancel(): Promise<void> {
-    this.#driver.cluster.cancel(this.#task);
+    this.#driver.cluster.stop(this.#task);
     await this.#driver.settle();
   }
 
@@ -150,7 +161,7 @@ export class Run {
   async result<Data = Json>(): Promise<Data> {
     const task = this.#task;
     await this.#driver.skip(Infinity, task);
-    if (task.status === "completed") return this.#decode(task.completion.result);
+    if (task.status === "completed") return this.#decode(task.completion.result ?? null);
     if (task.finishedSequence)
       throw new TaskFailed(taskOf(this.#decode(task.document())), { cause: task.completion.error?.traceback });
     const waits = this.#driver.cluster.tasks.filter((each) => !each.finishedSequence).map(describeWait);

@@ -25,6 +25,7 @@ export interface TurnConversation {
   readonly turns: MemoryTask[];
   readonly packs: string[];
   readonly current: MemoryTask | undefined;
+  readonly customer: string | null;
   opening(task: MemoryTask): Json;
   page(request: Json): Json;
   commit(change?: Json): void;
@@ -39,6 +40,10 @@ export class MemoryTask {
   parent: MemoryTask | undefined;
   isDetached = false;
   conversation: TurnConversation | undefined;
+  /** The running turn that may take this turn's message, or has taken it. */
+  steering: { turn: MemoryTask; isTaken: boolean } | undefined;
+  /** The turn that this one repeats. */
+  retries: MemoryTask | undefined;
   readonly children = new Map<string, MemoryTask>();
   readonly checkpoints = new Map<string, Json>();
   readonly waits = new Map<string, Wait>();
@@ -97,8 +102,34 @@ export class MemoryTask {
     return this.status === "failed" ? this.completion.error?.outcome_unknown : undefined;
   }
 
+  /** The nearest turn among it and its ancestors, or else the first ancestor. */
   get root(): MemoryTask {
-    return this.parent?.root ?? this;
+    return this.conversation ? this : (this.parent?.root ?? this);
+  }
+
+  get customer(): string | null {
+    const { conversation, fields, exported } = this.root;
+    return conversation ? conversation.customer : (fields.customer ?? exported?.job.customer ?? null);
+  }
+
+  /** Whether a token has sent this turn. */
+  get isFromToken(): boolean {
+    return this.fields.sender.startsWith("token:");
+  }
+
+  /** Whether tokens may read this turn. */
+  get isPublic(): boolean {
+    return Boolean(this.fields.public) || this.isFromToken;
+  }
+
+  /** The turn that has completed with this turn's message. */
+  get takenBy(): MemoryTask | undefined {
+    return this.status === "completed" ? this.steering?.turn : undefined;
+  }
+
+  /** The unfinished turns whose messages are offered to this turn, or taken by it. */
+  get steeringTurns(): MemoryTask[] {
+    return this.conversation?.turns.filter((each) => each.steering?.turn === this && !each.finishedSequence) ?? [];
   }
 
   /** What its files belong to. */
@@ -247,6 +278,7 @@ export class MemoryTask {
       files: this.conversation ? [] : this.fields.files,
       budget_left_usd: this.fields.budget_usd ?? null,
       created_by: "test",
+      customer: this.customer,
       replay_model_calls: definition.replay_model_calls ?? false,
       cancel_grace_seconds: definition.cancel_grace_seconds ?? 0,
       deadline: null,
@@ -262,7 +294,7 @@ export class MemoryTask {
       has_checkpoints: this.checkpoints.size > 0,
       deferred: false,
       dry_replay: this.isDry,
-      features: ["directories", "divergence", "files", "flush", "once"],
+      features: ["chats", "directories", "divergence", "files", "flush", "once"],
     };
   }
 
@@ -274,16 +306,18 @@ export class MemoryTask {
       title: this.fields.title ?? this.agent,
       task_type: this.agent,
       status: this.status,
-      result: this.status === "completed" ? { data: this.completion.result } : null,
+      result: this.status === "completed" && !this.takenBy ? { data: this.completion.result } : null,
       summary: this.completion.summary ?? null,
       error_details: this.error === null ? null : { reason, message: this.error, subject: this.unknownCheckpoint },
       cost_usd: 0,
+      execution_metadata: { customer: this.customer ?? undefined, taken_by: this.takenBy?.id },
     };
   }
 }
 
-function failureReason({ diverged, outcome_unknown, retry = true }: Json): string {
+function failureReason({ diverged, outcome_unknown, rejected, retry = true }: Json): string {
   if (outcome_unknown) return "outcome_unknown";
   if (diverged) return "diverged";
+  if (rejected) return "rejected";
   return retry ? "max_attempts" : "agents_failed";
 }

@@ -2,10 +2,12 @@
 
 import { createHash } from "node:crypto";
 import { buffer } from "node:stream/consumers";
+import { CONVERSATION_KEY_BYTES } from "../client/requests.ts";
 import { APIError } from "../errors.ts";
 import type { CallOptions, ModelRequest, Transport } from "../transport/transport.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 import { copy, type MemoryCluster } from "./cluster.ts";
+import type { MemoryConversation } from "./conversation.ts";
 import { identify, storeResponse, takeResponse } from "./model-responses.ts";
 import type { MemoryTask, TurnConversation, Wait } from "./task.ts";
 
@@ -31,6 +33,8 @@ export class MemoryTransport implements Transport {
     join: (task, request) => this.#join(task, request),
     spawn: (task, request) => this.#spawn(task, request),
     send: (task, request) => this.#send(task, request),
+    conversation_state: (task, request) => ({ state: this.#reach(task, request).state }),
+    new_messages: (task, request) => this.#newMessages(task, request),
     emit: (task, { writes }) => ({ accepted: writes.map((write: Json) => task.stream.write(write)) }),
     history: (task, request) => task.conversation?.page(request),
     log: (task, { lines }) => task.log(lines),
@@ -241,6 +245,7 @@ export class MemoryTransport implements Transport {
   #spawn(task: MemoryTask, request: Json): Json {
     const type = request.task.task_type;
     const agent = this.#cluster.agents.get(type);
+    if ("customer" in request.task) throw invalid("customer: a child inherits it");
     if (!agent) throw invalid(`the test has no agent ${type}; register one with env.add`);
     if (agent.definition.conversation) throw invalid(`the agent ${type} takes only the messages of conversations`);
     if (task.isCancelling && !request.detached) throw invalid("a cancelled task can start only detached children");
@@ -248,11 +253,51 @@ export class MemoryTransport implements Transport {
   }
 
   #send(task: MemoryTask, request: Json): Json {
-    const { conversation } = task.root;
-    if (task.conversation || !conversation) throw invalid("only a descendant of a turn can send to the conversation");
-    if (!conversation.turns.includes(task.root)) throw invalid("the conversation was deleted");
+    const conversation = request.to ? this.#labelled(task, request.to) : conversationAbove(task);
     const turn = { ...request.message, task_type: conversation.agent, sender: `task:${task.id}` };
     return this.#startChild(task, { ...request, task: turn, detached: true }, conversation);
+  }
+
+  /** The conversation that a request names, if the task may reach it. */
+  #reach(task: MemoryTask, { agent, key, shared }: Json): MemoryConversation {
+    const { agents } = this.#cluster;
+    if (!agents.get(task.agent)?.definition.conversation_agents?.includes(agent)) {
+      throw invalid(`the agent ${agent} is not among the conversation_agents of ${task.agent}`);
+    }
+    if (!agents.get(agent)?.definition.conversation) {
+      throw invalid(`the test has no agent ${agent} with conversation: true; register one with env.add`);
+    }
+    if (Buffer.byteLength(key) > CONVERSATION_KEY_BYTES)
+      throw invalid(`key: has more than ${CONVERSATION_KEY_BYTES} bytes`);
+    const conversation = this.#cluster.conversation(agent, key);
+    if (conversation.turns.length > 0 && conversation.customer !== (shared ? null : task.customer)) {
+      throw invalid("the conversation does not belong to this task's customer; shared names one without a customer");
+    }
+    return conversation;
+  }
+
+  /** The target of a message. A new one inherits the sender's customer. */
+  #labelled(task: MemoryTask, to: Json): MemoryConversation {
+    const conversation = this.#reach(task, to);
+    if (to.waits && conversation === task.root.conversation) throw invalid("a task cannot ask its own conversation");
+    if (!to.shared) conversation.label(task.customer ?? undefined);
+    return conversation;
+  }
+
+  #newMessages(task: MemoryTask, request: Json): Json {
+    if (!task.conversation) throw invalid("only a turn has new messages");
+    if (!task.isStored(request.name)) {
+      const offered = task.steeringTurns.filter(({ steering }) => !steering?.isTaken);
+      for (const each of offered) each.steering = { turn: task, isTaken: true };
+      const value = offered.map(({ id, fields: { sender, value = null, context } }) => ({
+        task_id: id,
+        sender,
+        message: value,
+        context,
+      }));
+      this.#store(task, request, { value });
+    }
+    return task.checkpoints.get(request.name);
   }
 
   #startChild(task: MemoryTask, request: Json, conversation?: TurnConversation): Json {
@@ -263,10 +308,18 @@ export class MemoryTransport implements Transport {
       child.parent = task;
       child.isDetached = request.detached;
       task.children.set(child.id, child);
+      this.#cluster.files.share(child.fields, child.owner, task.owner);
       this.#store(task, request, { value: { task_id: child.id } });
     }
     return task.checkpoints.get(request.name);
   }
+}
+
+function conversationAbove(task: MemoryTask): TurnConversation {
+  const { conversation } = task.root;
+  if (task.conversation || !conversation) throw invalid("only a descendant of a turn can send to the conversation");
+  if (!conversation.turns.includes(task.root)) throw invalid("the conversation was deleted");
+  return conversation;
 }
 
 function childOf(task: MemoryTask, id: string): MemoryTask {

@@ -13,6 +13,8 @@ const LONGEST_BODY = 32 << 10;
 const FLUSH_LENGTH = 256 << 10;
 const FLUSH_OPERATIONS = 128;
 const CROWDED_OPERATIONS = 4;
+/** A flush has no such operations. */
+const SEPARATE_CALLS = ["join", "new_messages"];
 const SKIPPED = 424;
 const REPEATED_STATUSES = [408, SKIPPED, 429, 502, 503, 504];
 
@@ -58,7 +60,8 @@ export class Flusher {
   write(writer: Writer, call: string, body: string): Promise<Json> {
     return new Promise((resolve, reject) => {
       const queue = this.#queues.get(writer) ?? [];
-      queue.push({ writer, call, body, isAlone: call === "join" || body.length > LONGEST_BODY, resolve, reject });
+      const isAlone = SEPARATE_CALLS.includes(call) || body.length > LONGEST_BODY;
+      queue.push({ writer, call, body, isAlone, resolve, reject });
       this.#queues.set(writer, queue);
       void this.#flushAll();
     });

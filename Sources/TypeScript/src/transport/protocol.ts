@@ -15,6 +15,7 @@ export interface Job {
   task_type: string;
   target: string | null;
   created_by: string;
+  customer?: string | null;
   parameters: Record<string, Json>;
   inputs: Record<string, Json>;
   files?: FileReference[];
@@ -44,6 +45,7 @@ export interface TurnStart {
   sender: string;
   message: Json;
   files?: FileReference[];
+  context?: Json;
   state: Json;
   history_length: number;
   directory?: { key: string; packs: string[] };

@@ -31,6 +31,11 @@ export interface TaskFields {
   secret?: string;
 }
 
+/** The ID of the turn that has taken this task's message. A token's view of a task has it at the top level. */
+export function takerOf(document: Json): string | null {
+  return document.execution_metadata?.taken_by ?? document.taken_by ?? null;
+}
+
 /** Takes a document from `withFiles`. */
 export function taskOf(document: Json): Task {
   return {

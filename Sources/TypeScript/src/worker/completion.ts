@@ -1,7 +1,7 @@
 /** Turns the ending of an attempt into the fields of the protocol's `complete`. */
 
 import { inspect } from "node:util";
-import { Cancelled, Diverged, NonRetryableError, OutcomeUnknown, RetryLater } from "../errors.ts";
+import { Cancelled, Diverged, NonRetryableError, OutcomeUnknown, Rejected, RetryLater } from "../errors.ts";
 import type { Attempt, Ending } from "../replay/attempt.ts";
 import { brand } from "../values/brands.ts";
 import { causesOf, isError, leavesOf } from "../values/stored-errors.ts";
@@ -72,6 +72,7 @@ function failure(attempt: Attempt, error: unknown): object {
       retry_after_seconds: Number.isNaN(seconds) ? undefined : Math.min(Math.max(seconds, 0), LONGEST_DELAY_SECONDS),
       traceback: tracebackOf(attempt, error),
       diverged: error instanceof Diverged,
+      rejected: (decisive instanceof Rejected && attempt.lease.job.features?.includes("chats")) || undefined,
       outcome_unknown:
         decisive instanceof OutcomeUnknown && attempt.caught.has(decisive) ? decisive.checkpoint : undefined,
       forget: attempt.top && attempt.caught.take(attempt.top.root, error).slice(0, MOST_FORGOTTEN),

@@ -10,16 +10,19 @@ import { runContest, signalOf } from "../replay/contests.ts";
 import { type Key, labelOf } from "../replay/names.ts";
 import type { Operation } from "../replay/operation.ts";
 import { IS_RACE, RECORDED_AS, Step, type StepOptions, type ToolStepOptions } from "../replay/steps.ts";
+import { PIECES } from "../replay/stream.ts";
 import { noteCancellation } from "../replay/triggers.ts";
 import type { WaitOptions } from "../replay/waits.ts";
 import { type FileContent, type FileOptions, uploadOf } from "../transport/file-inputs.ts";
 import type { File } from "../values/file.ts";
 import type { Json } from "../values/json.ts";
+import { dataItem, reasoningItem, sourceItem } from "../values/parts.ts";
 import type { Task } from "../values/task.ts";
 import { clean } from "../values/text.ts";
 import { contextOfAnyCopy, shared } from "./copies.ts";
 import type { LogLevel } from "./log.ts";
 import * as operations from "./operations.ts";
+import { OtherConversation } from "./other-conversation.ts";
 import { branchOf, keyOf, type Place, refuse, runAt, runningPlace } from "./place.ts";
 import { TaskContext } from "./task-context.ts";
 import { describeToolCall, plainInput } from "./tool-calls.ts";
@@ -198,7 +201,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
   /** The time, as a checkpoint: a replay and a backtest get the stored one. */
   now(): Promise<Date> {
     const { transport } = this.#attempt.lease;
-    const options: ToolStepOptions = { readOnly: true, [RECORDED_AS]: { isClock: true } };
+    const options: ToolStepOptions = { readOnly: true, [RECORDED_AS]: { isObservation: true } };
     return this.step("now", () => new Date(transport.now?.() ?? Date.now()), options);
   }
 
@@ -253,6 +256,27 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return this.#perform(() => operations.sendToConversation(this.#attempt, value, options));
   }
 
+  /**
+   * Returns a handle to another conversation of the same owner and customer.
+   *
+   * @param agent One of this agent's `conversationAgents`.
+   * @param key The conversation's key. Its first message creates it.
+   * @param options With `shared`, it is a conversation without a customer, which the tasks of all customers may reach.
+   */
+  conversation(agent: string, key: string, options: { shared?: boolean } = {}): OtherConversation {
+    return new OtherConversation(this.#place, agent, key, options);
+  }
+
+  /**
+   * A checkpoint that takes the messages which were sent to this turn with `ifBusy: "steer"`, and returns their values,
+   * oldest first. If the turn does not complete, each becomes a turn of its own.
+   *
+   * @param options `key` identifies the call in a replay, as for `step`.
+   */
+  newMessages<Value = Json>(options: { key?: Key } = {}): Promise<Value[]> {
+    return this.#perform(() => operations.newMessages(this.#attempt, options));
+  }
+
   /** Adds a value to the task's stream. If the checkpoint's function runs again, its earlier items are discarded. */
   emit(value: unknown): void {
     this.signal.throwIfAborted();
@@ -261,6 +285,30 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
       throw refuse(this.#attempt, "ctx.emit works only in a running checkpoint: ctx.step(name, (ctx) => ctx.emit(…))");
     }
     this.#attempt.stream.emit(level.part, value);
+  }
+
+  /** Like `emit`, for a piece of the model's reasoning. Chats show consecutive pieces as one block. */
+  emitReasoning(text: string): void {
+    if (typeof text !== "string") throw new NonRetryableError("ctx.emitReasoning needs text");
+    for (const [piece] of text.matchAll(PIECES)) this.emit(reasoningItem(piece));
+  }
+
+  /** Like `emit`, for a page that the reply cites. */
+  emitSource(url: string, options: { title?: string } = {}): void {
+    operations.checkOptions("ctx.emitSource", options, ["title"]);
+    this.emit(sourceItem(url, options.title));
+  }
+
+  /**
+   * Like `emit`, for typed data that a chat's page shows in its own way.
+   *
+   * @param name The type of the part: 1 to 64 letters, digits, `_` and `-`.
+   * @param value Any JSON.
+   * @param options With an `id`, it replaces the earlier part of the same name and ID.
+   */
+  emitData(name: string, value: unknown, options: { id?: string } = {}): void {
+    operations.checkOptions("ctx.emitData", options, ["id"]);
+    this.emit(dataItem(name, value, options.id));
   }
 
   /** Waits while the cluster is far behind the emitted items. */

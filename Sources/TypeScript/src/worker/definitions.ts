@@ -33,6 +33,8 @@ export interface AgentOptions {
   gatewayOnly?: boolean;
   /** The types of its children, besides the agents of its queue. */
   childTaskTypes?: readonly string[];
+  /** The agents whose conversations it may reach with `ctx.conversation`. */
+  conversationAgents?: readonly string[];
   /** How long it may compensate after a cancellation. */
   cancelGraceSeconds?: number;
   /** Gives it `ctx.directory`. This is an option of the worker, and not of the stored definition. */
@@ -64,7 +66,7 @@ export async function createAgent(
   const existing = await transport.call("GET", `/agents/${id}?consistency=strong`).catch(ignoring(403, 404));
   if (!existing) return;
   if (existing.queue === definition.queue) {
-    const needed = [...JOB_OPTIONS, "child_task_types"];
+    const needed = [...JOB_OPTIONS, "child_task_types", "conversation_agents"];
     check(definition, existing, needed);
     // The code does not rely on the others, and an operator may have changed them. The default name is the ID.
     const ignored = definition.name === id ? [...needed, "name"] : needed;

@@ -5,6 +5,7 @@ import { NonRetryableError, Rejected } from "../errors.ts";
 import type { Attempt } from "../replay/attempt.ts";
 import { Command } from "../replay/commands.ts";
 import { type Key, labelOf } from "../replay/names.ts";
+import { NewMessages } from "../replay/new-messages.ts";
 import { type Conditions, Wait, type WaitOptions } from "../replay/waits.ts";
 import { checkFiles, type FileInput, isBlob, isUpload, storeFiles, type Upload } from "../transport/file-inputs.ts";
 import type { File } from "../values/file.ts";
@@ -56,6 +57,21 @@ export interface ReportOptions extends TaskFields {
   files?: Iterable<FileInput>;
   public?: boolean;
   key?: Key;
+}
+
+/** A conversation that an agent reaches with `ctx.conversation`. */
+export interface Target {
+  agent: string;
+  key: string;
+  shared: boolean;
+}
+
+/** `subject` names the call that an older cluster does not serve. */
+export function checkChats(attempt: Attempt, subject: string): void {
+  if (attempt.lease.job.features?.includes("chats")) return;
+  throw new NonRetryableError(
+    `${subject} needs state machine version 14; finish the cluster's upgrade, and resume the task`,
+  );
 }
 
 /** JavaScript has no compiler that notices a misspelt or misplaced option. */
@@ -121,10 +137,23 @@ export function spawn(attempt: Attempt, taskType: string, parameters: object, op
   return identified(attempt, `(spawn) ${labelOf(taskType)}`, "spawn", request, { key, files });
 }
 
-export function sendToConversation(attempt: Attempt, value: unknown, options: ReportOptions): Command {
+/** Without `to`, the message goes to the conversation of the task's turn. */
+export function sendToConversation(
+  attempt: Attempt,
+  value: unknown,
+  options: ReportOptions,
+  to?: Target & { waits: boolean },
+): Command {
   const { key, files, ...fields } = options;
-  const request = { message: { ...snakeCased(fields), value: value ?? null } };
+  const request = { message: { ...snakeCased(fields), value: value ?? null }, ...(to && { to }) };
   return identified(attempt, "(send)", "send", request, { key, files });
+}
+
+export function newMessages(attempt: Attempt, options: { key?: Key }): Command {
+  checkOptions("ctx.newMessages", options, ["key"]);
+  checkChats(attempt, "ctx.newMessages");
+  if (attempt.lease.job.conversation) return new NewMessages(attempt, options.key);
+  throw new NonRetryableError("ctx.newMessages works only in a turn of a conversation");
 }
 
 export function cancel(attempt: Attempt, child: string): Command {
@@ -161,7 +190,7 @@ function identityOf({ name, mediaType, data }: Upload): object {
   return { name, mediaType, ...("path" in data ? data : { digest: digest(data) }) };
 }
 
-function timeoutOf(when: When | null | undefined): Conditions {
+export function timeoutOf(when: When | null | undefined): Conditions {
   if (when === undefined) return {};
   if (when instanceof Date && when.toJSON()) return { until: when.toJSON() };
   if (typeof when === "number" && Number.isFinite(when)) return { seconds: Math.max(0, when) };

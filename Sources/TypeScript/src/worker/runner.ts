@@ -1,5 +1,6 @@
 /** Runs claimed jobs, from loading their history to reporting their end. */
 
+import { TaskFailed } from "../client/connection.ts";
 import { AttemptDirectory } from "../directory/attempt-directory.ts";
 import { Cancelled, NonRetryableError } from "../errors.ts";
 import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
@@ -62,7 +63,7 @@ export class Runner {
     this.host = {
       ...settings,
       warn,
-      errors: new ErrorClasses(settings.errors, warn),
+      errors: new ErrorClasses([...settings.errors, ["amas.TaskFailed", TaskFailed]], warn),
       slots: new Slots(settings.slots),
     };
     this.flusher = new Flusher(transport);

@@ -12,6 +12,13 @@ interface StreamedText {
   fullStream: AsyncIterable<{ type: string }>;
 }
 
+export interface StreamReplyOptions extends Pick<StepOptions, "key" | "retry" | "readOnly" | "input"> {
+  /** Also emits the model's reasoning, which a chat's visitor then sees. */
+  reasoning?: boolean;
+  /** Also emits the URLs that the model cites. */
+  sources?: boolean;
+}
+
 /**
  * A checkpoint that emits the text as it arrives, and returns all of it. If the stream fails or breaks off, it throws, and
  * the next attempt replaces what it has emitted.
@@ -20,7 +27,7 @@ export function streamReply(
   ctx: Context,
   name: string,
   start: (ctx: Context) => StreamedText | PromiseLike<StreamedText>,
-  options: Pick<StepOptions, "key" | "retry" | "readOnly" | "input"> = {},
+  { reasoning, sources, ...options }: StreamReplyOptions = {},
 ): Promise<string> {
   async function read(ctx: Context): Promise<string> {
     let text = "";
@@ -29,6 +36,8 @@ export function streamReply(
       if (part.type === "error") throw part.error;
       if (part.type === "abort") throw new Error("the model's stream was aborted");
       if (part.type === "finish") finishReason = part.finishReason;
+      if (part.type === "reasoning-delta" && reasoning) ctx.emitReasoning(part.text);
+      if (part.type === "source" && part.url && sources) ctx.emitSource(part.url, { title: part.title ?? undefined });
       if (part.type === "text-delta" && part.text) {
         ctx.emit(part.text);
         text += part.text;

@@ -17,6 +17,8 @@ export class TaskContext<Parameters> {
   readonly taskType: string;
   readonly target: string | null;
   readonly createdBy: string;
+  /** The label that the application has given to this task, its conversation or an ancestor. */
+  readonly customer: string | null;
   readonly parameters: Parameters;
   /** The results of the steps and tasks that this step needs. */
   readonly inputs: Record<string, Json>;
@@ -43,6 +45,7 @@ export class TaskContext<Parameters> {
     this.taskType = job.task_type;
     this.target = job.target;
     this.createdBy = job.created_by;
+    this.customer = job.customer ?? null;
     this.parameters = job.parameters as Parameters;
     this.inputs = job.inputs;
     // The runner has decoded the references.
@@ -59,6 +62,11 @@ export class TaskContext<Parameters> {
   /** The value that has started this turn of a conversation. */
   get message(): Json {
     return this.#requireTurn().start.message;
+  }
+
+  /** What the sender's page has added to the message, or `undefined`. It is as untrusted as the message. */
+  get messageContext(): Json {
+    return this.#requireTurn().start.context ?? undefined;
   }
 
   /** A user's name, `rule:ID`, `task:ID` or `token:ID`. The cluster sets it. */

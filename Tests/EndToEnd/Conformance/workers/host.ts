@@ -10,7 +10,6 @@ function load(path) {
 }
 
 const { MemoryCluster } = await load("testing/cluster.js");
-const { MemoryConversation } = await load("testing/conversation.js");
 const { Conversation } = await load("testing/environment.js");
 const { Run } = await load("testing/run.js");
 const { MemoryTransport } = await load("testing/transport.js");
@@ -29,7 +28,6 @@ class Queue {
   #clockOffset = this.#cluster.now - performance.now();
   #transport;
   #workers = [];
-  #conversations = new Map();
   #deployment;
   /** By task. */
   #pins = new Map();
@@ -192,8 +190,7 @@ class Queue {
   }
 
   #conversation(agent, key) {
-    if (!this.#conversations.has(key)) this.#conversations.set(key, new MemoryConversation(agent, key));
-    return new Conversation(this.#driver, this.#conversations.get(key));
+    return new Conversation(this.#driver, this.#cluster.conversation(agent, key));
   }
 }
 

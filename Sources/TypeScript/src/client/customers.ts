@@ -1,0 +1,44 @@
+/** Erases the data of a customer. */
+
+import { REQUEST_SECONDS, sleep } from "../transport/http-failover.ts";
+import type { Json } from "../values/json.ts";
+import { type Connection, now, type WaitOptions } from "./connection.ts";
+import type { Owner } from "./conversation.ts";
+import { LONG_POLL_SECONDS, query, SHORTEST_POLL_SECONDS } from "./requests.ts";
+
+/** How long a node may hold the request that starts an erasure. */
+const START_SECONDS = 20;
+
+/** The API's document of an erasure, with the numbers of what it has erased. */
+export interface Erasure {
+  status: "erasing" | "finished";
+  started_at: string;
+  finished_at: string | null;
+  conversations: number;
+  tasks: number;
+  files: number;
+  tokens: number;
+}
+
+/** Starts the erasure or joins the running one, and returns it when it has finished. */
+export async function eraseCustomer(
+  connection: Connection,
+  customer: string,
+  { team, user, timeout = Infinity, signal }: Owner & WaitOptions,
+): Promise<Erasure> {
+  if (typeof customer !== "string" || !customer) throw new TypeError("a customer must be non-empty text");
+  const path = `/customers/${encodeURIComponent(customer)}${query({ team, user })}`;
+  const deadline = now() + timeout;
+  function request(method: string): Promise<Json> {
+    const wait = Math.floor(Math.max(0, Math.min(LONG_POLL_SECONDS, deadline - now())));
+    const headers = { prefer: `wait=${wait}` };
+    return connection.call(method, path, { headers, timeoutSeconds: REQUEST_SECONDS + START_SECONDS, signal });
+  }
+  let erasure: Erasure = await request("DELETE");
+  while (erasure.status !== "finished") {
+    if (now() >= deadline) throw new DOMException("the erasure is still running", "TimeoutError");
+    await sleep(SHORTEST_POLL_SECONDS, signal);
+    erasure = await request("GET");
+  }
+  return erasure;
+}
