@@ -5,7 +5,7 @@ import { restoreItems } from "../values/history-items.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
 import { bodyOf, type Connection, type Destination, once, type WaitOptions, withTimeForCopies } from "./connection.ts";
-import { conversationPath, query, strongQuery } from "./requests.ts";
+import { conversationPath, query } from "./requests.ts";
 
 export interface Owner {
   team?: string;
@@ -52,6 +52,7 @@ export interface TokenLimits {
 }
 
 const HISTORY_PAGE_ITEMS = 500;
+const PAGE_TURNS = 100;
 
 /** A handle from `client.conversation`. It holds no state. */
 export class Conversation {
@@ -98,17 +99,27 @@ export class Conversation {
    * @param taskId The turn to retry. The default is the newest.
    */
   async retry(taskId?: string): Promise<Task> {
-    const owner = this.#owner;
     // After a lost response, the newest turn would be the retry itself.
-    const id =
-      taskId ??
-      (await this.#connection.read(`${this.#path}/turns${strongQuery({ ...owner, limit: 1 })}`)).turns[0]?.task_id;
-    return this.#connection.task("POST", `${this.#path}/retry${query(owner)}`, once({ taskId: id }));
+    const id = taskId ?? (await this.turns(1))[0]?.task_id;
+    const request = withTimeForCopies(once({ taskId: id }), true);
+    return this.#connection.task("POST", `${this.#path}/retry${query(this.#owner)}`, request);
   }
 
-  /** The API's document of the conversation, with its `revision`, `status` and `state`. It is null if there is none. */
+  /** The API's document, with `revision`, `status` and `state`. Throws `APIError` if the conversation does not exist. */
   async get(): Promise<Json> {
-    return withFiles(await this.#request("GET", ""), this.#connection.files);
+    return withFiles(await this.#connection.read(this.#path + query(this.#owner)), this.#connection.files);
+  }
+
+  /** The API's documents of the last turns, newest first, with `task_id`, `message`, `status` and `taken_by`. */
+  async turns(limit = 100): Promise<Json[]> {
+    const turns: Json[] = [];
+    while (turns.length < limit) {
+      const fields = { limit: Math.min(limit - turns.length, PAGE_TURNS), before: turns.at(-1)?.number };
+      const page = await this.#request("GET", "/turns", fields);
+      if (!page?.turns.length) break;
+      turns.push(...page.turns);
+    }
+    return withFiles(turns, this.#connection.files);
   }
 
   /**
@@ -125,7 +136,7 @@ export class Conversation {
 
   /** The JSON of the state after the last completed turn. It is empty if the conversation does not exist. */
   async state(): Promise<Json> {
-    return (await this.get())?.state ?? {};
+    return withFiles((await this.#request("GET", ""))?.state ?? {}, this.#connection.files);
   }
 
   /**

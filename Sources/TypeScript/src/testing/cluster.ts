@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import type { Erasure } from "../client/customers.ts";
 import { conversationPath } from "../client/requests.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 import { MemoryConversation } from "./conversation.ts";
@@ -53,8 +54,7 @@ export class MemoryCluster {
     return this.files.erase(conversation);
   }
 
-  /** Returns the numbers of what it has erased. */
-  eraseCustomer(customer: string): { conversations: number; tasks: number; files: number } {
+  eraseCustomer(customer: string): Erasure {
     const tasks = this.tasks.filter((task) => task.customer === customer);
     const conversations = [...this.conversations.values()].filter((each) => each.customer === customer);
     let files = this.files.erase(customer);
@@ -65,7 +65,9 @@ export class MemoryCluster {
       this.tasks.splice(this.tasks.indexOf(task), 1);
     }
     for (const [id, upload] of this.uploads) if (upload.customer === customer && this.uploads.delete(id)) files++;
-    return { conversations: conversations.length, tasks: tasks.length, files };
+    const time = new Date(this.now).toJSON();
+    const counts = { conversations: conversations.length, tasks: tasks.length, files, tokens: 0 };
+    return { status: "finished", started_at: time, finished_at: time, ...counts };
   }
 
   submit(agent: string, fields: Json, conversation?: TurnConversation): MemoryTask {

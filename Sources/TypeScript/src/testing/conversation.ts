@@ -37,6 +37,7 @@ export class MemoryConversation {
 
   /** The conversation as `GET` returns it. */
   document(): Json {
+    if (this.turns.length === 0) throw new APIError(404, { type: "not_found", detail: "conversation not found" });
     const { agent, key, customer, state, current } = this;
     let status = this.#ownTurns.at(-1)?.status === "failed" ? "failed" : "idle";
     if (current)
@@ -45,6 +46,22 @@ export class MemoryConversation {
         : "running";
     const sizes = { turns: this.turns.length, history_length: this.history.length };
     return { agent, key, customer, status, state, revision: this.#revision, ...sizes };
+  }
+
+  /** Its turns as `GET` returns them, newest first. */
+  turnDocuments(): Json[] {
+    const documents = this.turns.map(({ id, fields, status, finishedSequence, takenBy, retries }, position) => ({
+      number: position + 1,
+      task_id: id,
+      sender: fields.sender,
+      message: fields.value ?? null,
+      files: fields.files ?? [],
+      context: fields.context ?? null,
+      status: finishedSequence ? status : null,
+      taken_by: takenBy?.id ?? null,
+      retries: retries?.id ?? null,
+    }));
+    return documents.reverse();
   }
 
   /** Takes the customer of a message. The first one stays. */
@@ -83,11 +100,12 @@ export class MemoryConversation {
 
   /** Sets the state or replaces the history between turns. */
   set(revision: string, { state, history }: Json): void {
+    const isCurrent = revision === this.document().revision;
     if (state === undefined && history === undefined) {
       throw new APIError(422, { type: "validation", detail: "state or history is required" });
     }
     if (this.current) throw wrongState("the conversation has an unfinished turn");
-    if (revision !== this.#revision) throw wrongState("the revision is not current; read the conversation again");
+    if (!isCurrent) throw wrongState("the revision is not current; read the conversation again");
     this.commit({ state, append: history, replace: history !== undefined });
   }
 

@@ -125,11 +125,9 @@ export class Environment {
 
   /** Erases a customer's conversations, tasks and files, as `client.eraseCustomer` does. */
   async eraseCustomer(customer: string): Promise<Erasure> {
-    const { cluster } = this.#driver;
-    const time = new Date(cluster.now).toJSON();
-    const counts = cluster.eraseCustomer(customer);
+    const erasure = this.#driver.cluster.eraseCustomer(customer);
     await this.#driver.settle();
-    return { status: "finished", started_at: time, finished_at: time, ...counts, tokens: 0 };
+    return erasure;
   }
 
   /**
@@ -222,9 +220,14 @@ export class Conversation {
     return new Run(this.#driver, task);
   }
 
-  /** The conversation's document, with its `revision`, `status` and `state`. It is null before the first message. */
+  /** The conversation's document, with its `revision`, `status` and `state`. Throws if it does not exist. */
   async get(): Promise<Json> {
-    return this.#stored.turns.length > 0 ? this.#driver.cluster.files.decode(this.#stored.document()) : null;
+    return this.#driver.cluster.files.decode(this.#stored.document());
+  }
+
+  /** The documents of the last turns, newest first. */
+  async turns(limit = 100): Promise<Json[]> {
+    return this.#driver.cluster.files.decode(this.#stored.turnDocuments().slice(0, limit));
   }
 
   /**

@@ -1,6 +1,7 @@
 // Runs the agents of worker.ts on the clusters of amas/testing. ../README.md describes the commands.
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
+import { APIError } from "amas";
 import { Environment, ReplayError } from "amas/testing";
 import { createWorker } from "./worker.ts";
 
@@ -114,8 +115,28 @@ class Queue {
     return this.#cluster.upload(Buffer.from(content, "base64"));
   }
 
-  async say(agent, key, value, fields) {
-    return (await this.#conversation(agent, key).send(value, fields)).id;
+  async say(agent, key, value, { if_busy, ...fields }, customer) {
+    return (await this.#conversation(agent, key, customer ?? undefined).send(value, { ...fields, ifBusy: if_busy })).id;
+  }
+
+  async retry(agent, key, id) {
+    return (await this.#conversation(agent, key).retry(id ?? undefined)).id;
+  }
+
+  describe(agent, key) {
+    return this.#conversation(agent, key).get();
+  }
+
+  set(agent, key, revision, change) {
+    return this.#conversation(agent, key).set(revision, change);
+  }
+
+  turns(agent, key) {
+    return this.#conversation(agent, key).turns();
+  }
+
+  erase(customer) {
+    return this.#cluster.eraseCustomer(customer);
   }
 
   async conversation(agent, key) {
@@ -182,15 +203,17 @@ class Queue {
   }
 
   #task(id) {
-    return this.#cluster.tasks.find((task) => task.id === id);
+    const task = this.#cluster.tasks.find((each) => each.id === id);
+    if (!task) throw new APIError(404, { type: "not_found", detail: "task not found" });
+    return task;
   }
 
   #run(id) {
     return new Run(this.#driver, this.#task(id));
   }
 
-  #conversation(agent, key) {
-    return new Conversation(this.#driver, this.#cluster.conversation(agent, key));
+  #conversation(agent, key, customer) {
+    return new Conversation(this.#driver, this.#cluster.conversation(agent, key), customer);
   }
 }
 
@@ -208,7 +231,7 @@ async function respond(line) {
   try {
     console.log(JSON.stringify([number, await execute(...request), null]));
   } catch (error) {
-    console.log(JSON.stringify([number, null, error.stack]));
+    console.log(JSON.stringify([number, error instanceof APIError ? error.status : null, error.stack]));
   }
 }
 

@@ -15,6 +15,7 @@ import {
   Rejected,
   Result,
   RetryLater,
+  TaskFailed,
   Worker,
 } from "amas";
 
@@ -25,6 +26,16 @@ interface Instruction {
 }
 
 type Child = { label: string; waits?: boolean; reports?: boolean; detached?: boolean };
+
+interface Consultation {
+  label: string;
+  verb: "state" | "send" | "ask";
+  agent: string;
+  key: string;
+  value: unknown;
+  shared?: boolean;
+  timeout?: number;
+}
 
 class Declined extends Error {
   readonly code: string;
@@ -53,11 +64,13 @@ const receivers = new Map<string, string>();
 function agent<Input>(name: string, run: (ctx: Context<Input>) => Promise<unknown>, options?: AgentOptions): void {
   agents.set(name, (worker, settings) => {
     const children = ["deadline", "parent"].includes(name) ? { childTaskTypes: settings.child_task_types } : {};
+    const others = [`${settings.queue}_keeper`, `${settings.queue}_visitor`];
+    const conversations = ["errand", "visitor"].includes(name) ? { conversationAgents: others } : {};
     const bound = (ctx: Context<Input>): Promise<unknown> => {
       receivers.set(`${ctx.taskId} ${ctx.attempt}`, settings.receiver);
       return run(ctx);
     };
-    worker.agent<Input>(`${settings.queue}_${name}`, bound, { ...options, ...children });
+    worker.agent<Input>(`${settings.queue}_${name}`, bound, { ...options, ...children, ...conversations });
   });
 }
 
@@ -335,6 +348,80 @@ agent(
   },
   { conversation: true },
 );
+
+agent(
+  "keeper",
+  async (ctx) => {
+    if (ctx.message === "hold") await ctx.receive("go");
+    if (ctx.message === "approve") await ctx.approval("go");
+    if (ctx.message === "flaky" && ctx.unfinishedTurns.length === 0) throw new NonRetryableError("the turn fails");
+    ctx.state.notes = [...(ctx.state.notes ?? []), ctx.message];
+    ctx.history.append(ctx.message);
+    return {
+      notes: ctx.state.notes,
+      history: await ctx.history.last(1000),
+      customer: ctx.customer,
+      sender: ctx.sender,
+      context: ctx.messageContext ?? null,
+      unfinished: ctx.unfinishedTurns.map(({ taskId }) => taskId),
+    };
+  },
+  { conversation: true },
+);
+
+async function consult(ctx: Context<unknown>, calls: Consultation[]): Promise<unknown> {
+  async function outcomeOf({ verb, agent, key, value, shared, timeout }: Consultation): Promise<unknown> {
+    const other = ctx.conversation(ctx.agent.replace(/[^_]+$/, agent), key, { shared });
+    try {
+      if (verb === "state") return await other.state();
+      if (verb === "send") return await other.send(value, { title: ctx.title });
+      return await other.ask(value, { timeout, title: ctx.title });
+    } catch (error) {
+      if (error instanceof NonRetryableError) return "refused";
+      if (error instanceof TaskFailed) return "failed";
+      if (error instanceof Error && error.name === "TimeoutError") return "timeout";
+      throw error;
+    }
+  }
+
+  const outcomes: unknown[] = [];
+  for (const call of calls) outcomes.push(await mark(ctx, call.label, await outcomeOf(call)));
+  return { customer: ctx.customer, outcomes };
+}
+
+agent("visitor", (ctx) => consult(ctx, ctx.message), { conversation: true });
+
+agent<{ calls: Consultation[] }>("errand", (ctx) => consult(ctx, ctx.parameters.calls));
+
+agent(
+  "pilot",
+  async (ctx) => {
+    const handled = [ctx.message];
+    await effect(ctx, "work", ctx.message);
+    for (const label of ["take", "fail", "ignore"].includes(ctx.message) ? ["first", "second"] : []) {
+      await ctx.receive("go");
+      if (ctx.message !== "ignore") handled.push(...(await mark(ctx, label, await ctx.newMessages())));
+    }
+    if (ctx.message === "fail") throw new NonRetryableError("the turn fails");
+    ctx.history.extend(handled);
+    return handled;
+  },
+  { conversation: true },
+);
+
+agent("narrator", async (ctx) => {
+  await ctx.step("begin", (ctx) => {
+    ctx.emitReasoning("thinking");
+    ctx.emitSource("https://example.com/a", { title: "A" });
+    ctx.emitSource("https://example.com/b");
+    ctx.emitData("order", { status: "open" }, { id: "7" });
+  });
+  const status = await effect(ctx, "work");
+  await ctx.step("end", (ctx) => {
+    ctx.emitData("order", { status }, { id: "7" });
+    ctx.emitData("hint", null);
+  });
+});
 
 agent(
   "model",

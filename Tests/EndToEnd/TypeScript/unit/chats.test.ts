@@ -138,7 +138,7 @@ test("mistakes in the calls of chats fail the turn clearly", async () => {
   ]) {
     const env = create(action as Action<unknown>);
     await assert.rejects(env.conversation("chat", "a").ask("hi"), message as RegExp);
-    assert.equal(await env.conversation("memory", "a").get(), null);
+    assert.deepEqual(await env.conversation("memory", "a").turns(), []);
   }
   const env = create(steered).add("who", (ctx) => ctx.newMessages());
   assert.match((await env.submit("who")).error ?? "", /only in a turn/);
@@ -173,7 +173,8 @@ test("a customer is inherited, stays, and is erased", async () => {
   assert.equal(await run.result(), "42");
   const { status, conversations, tasks } = await env.eraseCustomer("42");
   assert.deepEqual([status, conversations, tasks], ["finished", 1, 5]);
-  assert.deepEqual([await chat.get(), await chat.history(), await other.history()], [null, [], ["one"]]);
+  assert.deepEqual([await chat.history(), await other.history()], [[], ["one"]]);
+  await assert.rejects(chat.get(), { code: "not_found" });
   await assert.rejects(env.download(run.files[0]), { code: "not_found" });
 });
 
