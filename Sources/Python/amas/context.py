@@ -42,7 +42,7 @@ from ._values.encoding import clean
 from ._values.files import File, file_of, read_from, restore_files, write_atomically
 from ._waits import approvals, operations
 from ._waits.conditions import When, seconds_of
-from ._waits.operations import Operations
+from ._waits.operations import Operation, Operations
 from ._waits.races import Race, Winner
 from ._worker import proxy
 from ._worker.tool_calls import PublicTools, ToolCall, describing
@@ -102,8 +102,6 @@ class Context(Opaque):
         self._read_only_tools: frozenset[str] = frozenset()
         self._read_only_nodes: frozenset[str] = frozenset()
         self._once_tools: frozenset[str] = frozenset()
-        # Whether the adapters take steered messages.
-        self._has_steering: bool = False
         # The arguments by which a backtest finds the record of a tool's call.
         self._tool_keys: Mapping[str, Iterable[str]] = {}
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
@@ -164,13 +162,11 @@ class Context(Opaque):
 
         It does not wait. If this turn completes, they count as handled; otherwise each becomes a turn.
         """
-        self._check_taking()
-        return self._operations.run(operations.new_messages(), _caller(1))
+        return self._operations.run(self._taking_messages(), _caller(1))
 
     def anew_messages(self) -> Coroutine[Any, Any, list[Any]]:
         """`new_messages` for `await`. Do not cancel it: it may have taken messages by then."""
-        self._check_taking()
-        return self._operations.run_async(operations.new_messages(), _caller(1))
+        return self._operations.run_async(self._taking_messages(), _caller(1))
 
     def conversation(self, agent: str, key: str, *, shared: bool = False) -> OtherConversation:
         """Another conversation of this task's owner, which its first message creates. It sends no request.
@@ -598,11 +594,16 @@ class Context(Opaque):
             problem = f"{subject} needs state machine version 14; finish the cluster's upgrade, and resume the task"
             self._attempt.suspend(NonRetryableError(problem))
 
-    def _check_taking(self) -> None:
-        self._require_turn()
+    def _taking_messages(self) -> Operation[list[Any]]:
+        turn = self._require_turn()
         self._require_chats("ctx.new_messages")
-        if self._attempt.branch().is_in_race:
+        branch = self._attempt.branch()
+        if branch.is_in_race:
             raise NonRetryableError("the loser of a race would drop what ctx.new_messages takes; call it outside")
+        new = yield from operations.take_messages()
+        # A replay skips a checkpoint's function, and would then find the unread ones again.
+        unread = [] if branch.level.call else turn.take_unread()
+        return [restore_files(each["message"]) for each in unread + new]
 
     def _upload_or_target(self, upload: str | None) -> str:
         if upload:

@@ -121,7 +121,6 @@ class Worker:
         /,
         *,
         conversation: bool = ...,
-        steering: bool = ...,
         conversation_agents: Sequence[str] = ...,
         directory: bool | Directory = ...,
         public_tools: Sequence[str] = ...,
@@ -148,8 +147,7 @@ class Worker:
 
         With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
         The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
-        and decides the approvals of those in `public_approvals`. With `steering=True`, a framework's run takes
-        `ctx.new_messages()` before each model turn.
+        and decides the approvals of those in `public_approvals`.
 
         `ctx.conversation` reaches the conversations of the agents in `conversation_agents`.
 

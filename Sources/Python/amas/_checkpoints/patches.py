@@ -43,7 +43,7 @@ class Patches:
             return number >= records[for_branch]
         if for_step in records:
             return True
-        if self._is_on_stored_path(branch):
+        if self.is_on_stored_path(branch):
             return False
         if name in self._declined or self._attempt.guard.is_any_branch_replaying():
             self._store(for_branch, number)
@@ -51,7 +51,7 @@ class Patches:
             self._store(for_step, 1)
         return True
 
-    def _is_on_stored_path(self, branch: Branch) -> bool:
+    def is_on_stored_path(self, branch: Branch) -> bool:
         place = place_of(branch, branch.timeline_owner.cursor.joined, is_unwinding=handled_error(branch) is not None)
         with self._attempt.lease.lock:
             survey = self._attempt.guard.path.survey(branch.level)

@@ -61,6 +61,8 @@ class NewTurn:
 class OfferedMessages:
     """As the value of a checkpoint, it makes the cluster take the steered messages and store them in one commit."""
 
+    name: str
+
 
 @dataclass(frozen=True)
 class CancelledChild:

@@ -69,13 +69,25 @@ class Turn:
         self.state: State = State(attempt, self._unknown.load(self._first_state))
         # The runs of frameworks that use the history, by their branches.
         self.runs: dict[object, FrameworkMemory] = {}
+        # The steered messages that a framework's run has taken, and has put back when it ended without a result.
+        self.unread: list[dict[str, Any]] = []
         self.withholds_message: bool = False
         self.memory: FrameworkMemory | None = None
         self.memory_lock: threading.Lock = threading.Lock()
         attempt.around_function = self.state._watching
 
+    def take_unread(self) -> list[dict[str, Any]]:
+        unread, self.unread = self.unread, []
+        return unread
+
     def change(self) -> dict[str, object]:
         """The field `conversation` of the completion."""
+        if self.unread:
+            log.warning(
+                "the turn completes with the steered messages %s, which are not in the memory because their run has "
+                "ended without a result; read them with ctx.new_messages(), or raise the run's error",
+                [each["task_id"] for each in self.unread],
+            )
         for run in list(self.runs.values()):
             run.write_history()
         if self.memory:

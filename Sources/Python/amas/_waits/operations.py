@@ -156,9 +156,9 @@ def conversation_state(of: Address) -> Operation[Any]:
     return (yield _ReadState(of))
 
 
-def new_messages() -> Operation[list[Any]]:
-    taken = yield OfferedMessages()
-    return [restore_files(each["message"]) for each in taken]
+def take_messages(name: str = "(new messages)") -> Operation[list[dict[str, Any]]]:
+    """Each has the `task_id` and the `message` of a steered turn."""
+    return list((yield OfferedMessages(name)))
 
 
 def _attach(files: Iterable[Attachment] | None) -> Operation[dict[str, Any]]:
@@ -302,7 +302,7 @@ class Operations:
         elif isinstance(request, CancelledChild):
             name = f"(cancel) {clean(request.task_id, LABEL_BYTES)}"
         elif isinstance(request, OfferedMessages):
-            name = "(new messages)"
+            name = request.name
         elif isinstance(request, _ReadState):
             name = f"(state) {clean(request.of.agent, LABEL_BYTES)}"
             arguments = (digest_of([json.dumps(request.of)]),)

@@ -21,7 +21,7 @@ OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types", "conversation_agen
 PUBLIC_OPTIONS: tuple[str, ...] = ("public_tools", "public_approvals")
 LIST_OPTIONS: tuple[str, ...] = (*PUBLIC_OPTIONS, "read_only_tools", "read_only_nodes", "once_tools")
 # The cluster does not get these, so they follow the version of the code.
-LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only", "tool_keys", "directory", "steering")
+LOCAL_OPTIONS: tuple[str, ...] = (*LIST_OPTIONS, "gateway_only", "tool_keys", "directory")
 # An older cluster rejects these fields, so they are sent only if they are switched on.
 NEWER_OPTIONS: tuple[str, ...] = ("conversation", "record_days", "conversation_agents")
 # A worker with a version uses its own, unless they are among the agent's `overrides`.
@@ -34,7 +34,7 @@ MOST_RECORD_DAYS: int = 365
 
 def validate(definition: Mapping[str, Any]) -> None:
     """The cluster does not see the definition of a worker whose key may not create agents."""
-    for name in "replay_model_calls", "conversation", "gateway_only", "steering":
+    for name in "replay_model_calls", "conversation", "gateway_only":
         if not isinstance(value := definition.get(name, False), bool):
             raise TypeError(f"{name} is {value!r}; it must be True or False")
     for name, limit in ("cancel_grace_seconds", LONGEST_GRACE_SECONDS), ("record_days", MOST_RECORD_DAYS):
@@ -47,8 +47,6 @@ def validate(definition: Mapping[str, Any]) -> None:
         names = definition.get(option, [])
         if not isinstance(names, list | tuple) or not all(isinstance(name, str) for name in names):
             raise TypeError(f"{option} is {names!r}; it must be a list of {noun}")
-    if definition.get("steering") and not definition.get("conversation"):
-        raise ValueError("steering needs conversation=True")
     for option in LIST_OPTIONS:
         tools = definition.get(option, [])
         if not isinstance(tools, list | tuple) or not all(isinstance(name, str) for name in tools):
@@ -119,7 +117,6 @@ def with_local_options(
         context._read_only_nodes = frozenset(definition.get("read_only_nodes", ()))
         context._once_tools = frozenset(definition.get("once_tools", ()))
         context._tool_keys = definition.get("tool_keys", {})
-        context._has_steering = definition.get("steering", False)
         if context._backtest:
             context._backtest.is_gateway_only = definition.get("gateway_only", False)
         if directory := definition.get("directory"):

@@ -35,6 +35,8 @@ COMPACTED_BYTES: int = 512 << 10
 class ConversationBacked(InMemorySaver):
     """Inside an agent, its calls go to the `TurnSaver`."""
 
+    steering: bool | str = False
+
 
 class TurnSaver(InMemorySaver):
     def __init__(self, history: History, serde: Any) -> None:

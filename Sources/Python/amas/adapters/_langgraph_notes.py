@@ -19,6 +19,8 @@ from ._run_notes import RunNotes, enclosing_notes, finish_call
 
 MESSAGES: str = "messages"
 RUN_KEY: str = "__amas_run"
+# Starts the ID of a steered message.
+STEERED_PREFIX: str = "amas-steered-"
 ROLES: dict[str, str] = {"human": "user", "ai": "assistant"}
 TOOL_WRAPPERS: tuple[str, ...] = ("_wrap_tool_call", "_awrap_tool_call")
 MODEL_WRAPPERS: tuple[str, ...] = ("wrap_model_call_handler", "awrap_model_call_handler")
@@ -58,7 +60,8 @@ class GraphNotes(RunNotes):
         return message if (call_id or has_response) and not is_undecided else None
 
     def _message_in(self, messages: list[Any]) -> str:
-        added = [_identity(message) for message in self._added() if _parts_of(message)[0] == "user"]
+        own = (message for message in self._added() if not _is_steered(message))
+        added = [_identity(message) for message in own if _parts_of(message)[0] == "user"]
         return next((_parts_of(message)[1] for message in reversed(messages) if _identity(message) in added), "")
 
     def _added(self) -> list[Any]:
@@ -198,6 +201,10 @@ def _added_to(earlier: Any, messages: list[Any]) -> list[Any]:
     if list(map(_identity, messages[: len(known)])) == known:
         return messages[len(known) :]
     return [message for message in messages if _identity(message) not in known]
+
+
+def _is_steered(message: object) -> bool:
+    return str(getattr(message, "id", "")).startswith(STEERED_PREFIX)
 
 
 def _identity(message: object) -> object:

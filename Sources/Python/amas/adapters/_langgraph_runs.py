@@ -23,6 +23,7 @@ from ._langchain import Original
 from ._langgraph_changes import GraphShape
 from ._langgraph_memory import ConversationBacked, turn_saver
 from ._langgraph_notes import RUN_KEY, GraphNotes
+from ._langgraph_steering import GraphSteering
 from ._langgraph_threads import begin_conversation_run, claim_thread
 from ._runs import Run, digest, finished_checkpoint, label, restore, wrap
 
@@ -34,6 +35,7 @@ class GraphRun(Run):
         super().__init__()
         self.loop: weakref.ref[Any] = weakref.ref(loop)
         self.notes: GraphNotes | None = None
+        self.steering: GraphSteering | None = None
         self.channels: Any = loop.specs
         self.shape: GraphShape = GraphShape(loop)
         self._unchecked: list[tuple[Any, Entry]] = []
@@ -46,6 +48,8 @@ class GraphRun(Run):
         self.open_nodes: dict[object, Run] = {}
         if isinstance(loop.checkpointer, ConversationBacked):
             self.notes = begin_conversation_run(loop)
+            if self.notes and loop.checkpointer.steering:
+                self.steering = GraphSteering(self, loop, loop.checkpointer.steering)
         elif loop.checkpointer and not loop.is_nested:
             claim_thread(loop.checkpointer, str(loop.config[CONF]["thread_id"]))
         loop.interrupt_before = ()
@@ -68,6 +72,8 @@ class GraphRun(Run):
         if self.notes:
             self.notes.has_failed = bool(kind and issubclass(kind, Exception))
             turn_saver(loop.checkpointer).end_run(self.notes, has_result=loop.status == "done")
+        if self.steering:
+            self.steering.end(loop)
 
     def take_over_jobs(self, loop: Any) -> None:
         """A graph submits a job whenever its reader waits. As the reader's own, they would vary in a replay."""

@@ -10,6 +10,7 @@ from ._files import extract_blocks
 from ._memory import BEGINNING, calls_of, check_limit, ending_of, foreign_item, newest_items, text_in
 from ._run_notes import RunNotes
 from ._runs import refuse
+from ._steering import check_option
 
 # This item hides the newest one before it. Removing that from the history would store all the others again.
 POPPED: Json = {"popped_item": True}
@@ -19,12 +20,16 @@ class ConversationSession:
     """Keeps its items in the `ctx.history` of whichever turn uses it. A run reads the newest `limit`, or all.
 
     It needs no checkpoints: every attempt starts from the same history.
+
+    With `steering`, a run takes `ctx.new_messages()` before each model turn. They pass the input guardrails.
     """
 
     session_settings: Any = None
 
-    def __init__(self, *, limit: int | None = None) -> None:
+    def __init__(self, *, limit: int | None = None, steering: bool = False) -> None:
         check_limit("limit", limit)
+        check_option(steering)
+        self.steering: bool = steering
         self.session_id: str = "amas-conversation"
         self._limit: int | None = limit
 
@@ -52,19 +57,23 @@ class RunSession:
     def __init__(self, session: ConversationSession, guardrail_count: int) -> None:
         self.session_id: str = session.session_id
         self.session_settings: object = session.session_settings
-        self.notes: RunNotes = RunNotes()
+        self.notes: RunNotes = RunNotes(session.steering)
         self._session: ConversationSession = session
         self._items: list[Any] = []
         self._open_guardrails: int = guardrail_count
         self._is_rejected: bool = False
         self._message: str | None = None
+        # The steered messages that were taken before the first model turn.
+        self._early: list[Json] = []
 
     async def get_items(self, limit: int | None = None) -> list[Any]:
         items = [*await self._session.get_items(limit), *self._items]
         return _repaired(items if limit is None else items[max(0, len(items) - limit) :])
 
     async def add_items(self, items: list[Any]) -> None:
-        self._items.extend(items)
+        # A streamed run saves its input only after these.
+        is_late_input = self._early and self._items == self._early and any(map(_is_from_user, items))
+        self._items = [*items, *self._items] if is_late_input else [*self._items, *items]
 
     async def pop_item(self) -> Any:
         return self._items.pop() if self._items else await self._session.pop_item()
@@ -73,10 +82,19 @@ class RunSession:
         self._items.clear()
         await self._session.clear_session()
 
+    async def take_messages(self, step: int, guardrail_count: int) -> list[Json]:
+        """The input items for the steered messages, on which that many guardrails are about to run."""
+        steered = await self.notes.steering.take_async(step) if self.notes.steering else []
+        self._open_guardrails += guardrail_count if steered else 0
+        items = [{"role": "user", "content": each.text} for each in steered]
+        if step == 1:
+            self._early = items
+        return items
+
     def prepare_request(self, items: list[Any]) -> None:
         """Call it in a replay too, because a parallel guardrail may finish only there."""
         if self._message is None:
-            newest = list(itertools.takewhile(_is_from_user, reversed(items)))
+            newest = list(itertools.takewhile(_is_from_user, reversed(items)))[len(self._early) :]
             self._message = "\n".join(text_in(item["content"]) for item in reversed(newest))
 
     async def note_request(self, items: list[Any]) -> None:

@@ -37,9 +37,16 @@ PARALLEL_HOOKS: tuple[str, ...] = ("wrap_run", "wrap_node_run", "wrap_model_requ
 _remembering: ContextVar[tuple[object, RunNotes] | None] = ContextVar("amas_pydantic_ai_memory", default=None)
 
 
+class _Notes(RunNotes):
+    def __init__(self, has_steering: bool) -> None:
+        super().__init__(has_steering)
+        # For each step whose request has steered messages: the number of the user's parts before them.
+        self.own_parts: dict[int, int] = {}
+
+
 @contextlib.asynccontextmanager
 async def remembering(
-    iterate: Callable[..., Any], agent: Any, prompt: object, options: dict[str, Any], limit: int | None
+    iterate: Callable[..., Any], agent: Any, prompt: object, options: dict[str, Any], limit: int | None, steers: bool
 ) -> AsyncIterator[Any]:
     """Takes the place of `Agent.iter`, through which all runs go."""
     messages = await newest_items(limit, _read, _starts_turn)
@@ -49,7 +56,7 @@ async def remembering(
         given = {name: options.get(name) for name in ("deps", "model")}
         if parts := await agent.system_prompt_parts(prompt=prompt, message_history=messages, **given):
             messages.insert(0, ModelRequest(parts))
-    notes = RunNotes()
+    notes = _Notes(steers)
     outer = _remembering.get()
     _remembering.set((agent, notes))
     try:
@@ -69,12 +76,27 @@ def begin_notes(run: Run, agent: object) -> None:
         pending[1].begin(run)
 
 
+async def steer(run: Run, ctx: Any, node: Any) -> None:
+    """Adds the new messages to a model's request, before the hooks and history processors get that."""
+    turn = run.context._turn
+    notes = turn.runs.get(run.branch) if turn else None
+    # The continuation of a suspended response sends no request.
+    if not isinstance(notes, _Notes) or not notes.steering or getattr(node, "_resume_suspended", None):
+        return
+    step = ctx.run_step + 1
+    if steered := await notes.steering.take_async(step):
+        parts = node.request.parts
+        notes.own_parts.setdefault(step, sum(isinstance(part, UserPromptPart) for part in parts))
+        node.request.parts = [*parts, *(UserPromptPart(each.text) for each in steered)]
+
+
 async def note_request(run: Run, ctx: Any) -> None:
     """The hooks and history processors have run by now."""
     turn = run.context._turn
-    if turn and isinstance(notes := turn.runs.get(run.branch), RunNotes):
+    if turn and isinstance(notes := turn.runs.get(run.branch), _Notes):
         parts = ctx.messages[-1].parts
-        message = "\n".join(text_in(part.content) for part in parts if isinstance(part, UserPromptPart))
+        texts = [text_in(part.content) for part in parts if isinstance(part, UserPromptPart)]
+        message = "\n".join(texts[: notes.own_parts.get(ctx.run_step)])
         results = {part.tool_call_id: part.content for part in parts if isinstance(part, ToolReturnPart)}
         await notes.note_prompt_async(None if _has_hook(ctx, PARALLEL_HOOKS) else message, results)
 

@@ -22,18 +22,22 @@ from .._values.conversion import to_plain_json
 from .._values.encoding import encode
 from ..context import Context, current
 from ._runs import Run, digest
+from ._steering import Steering
 
 
 class RunNotes:
     """The notes are attachments, so a replay has those of the functions that it skips, and so has the next turn."""
 
-    def __init__(self) -> None:
+    def __init__(self, has_steering: bool = False) -> None:
         # More members for the history's item, which say where the framework keeps its messages.
         self.place: Json = {}
         self.has_begun: bool = False
         self.has_failed: bool = False
         # True once the memory has the run, in the framework's form or as an unfinished one.
         self.is_remembered: bool = False
+        # Set when a run with steering begins. Its messages must not get into a note: if the turn fails, each is a turn.
+        self.steering: Steering | None = None
+        self._has_steering: bool = has_steering
         self._context: Context = current()
         self._withholds_message: bool = self._context._require_turn().withholds_message
         self._run: str = ""
@@ -43,6 +47,7 @@ class RunNotes:
     def begin(self, run: Run) -> None:
         """Call it once the run has its name."""
         self.has_begun = True
+        self.steering = Steering(run) if self._has_steering else None
         self._run = digest(run.name)
         with self._context._lease.lock:
             entries = self._context._attempt.history.attachments_of(self._topic)
@@ -87,6 +92,8 @@ class RunNotes:
             self.has_failed = True
             raise
         finally:
+            if self.steering and not self.is_remembered:
+                self.steering.put_back()
             self.write_history()
 
     def take_items(self) -> list[Json]:

@@ -68,6 +68,7 @@ with importing(PACKAGE):
     from ._langgraph_memory import ConversationBacked
     from ._langgraph_notes import RUN_KEY, note_results_of_node
     from ._langgraph_runs import GraphRun, title_of, watch_loops
+    from ._langgraph_steering import as_messages, steering_of, step_of, with_input, with_writes
     from ._langgraph_threads import watch_savers
     from ._recordings import Recording, items_before_failure, items_before_failure_async
     from ._runs import Run, Unit, diverge, refuse, wrap
@@ -90,10 +91,16 @@ class ConversationSaver(ConversationBacked):
     """A checkpointer that keeps its threads in the `ctx.history` of whichever turn runs the graph.
 
     Creating one installs the adapter. Outside of a worker's agent it is an `InMemorySaver`.
+
+    With `steering`, a run adds `ctx.new_messages()` to the state's `messages` before each model turn. It is True for
+    `create_agent`, and otherwise the name of the node that calls the model.
     """
 
-    def __init__(self, *, serde: Any = None) -> None:
+    def __init__(self, *, serde: Any = None, steering: bool | str = False) -> None:
+        if not isinstance(steering, bool | str) or steering == "":
+            raise TypeError(f"steering is {steering!r}; it must be True, False or the name of a node")
         super().__init__(serde=serde)
+        self.steering = steering
         install(on_interrupt=_on_interrupt)
 
 
@@ -259,9 +266,9 @@ class _Node:
         self._events.append(event)
         self._stream_writer(event)
 
-    def finish(self, outcome: dict[str, Any]) -> Any:
+    def finish(self, outcome: dict[str, Any], steered: list[Any]) -> Any:
         self.task.writes.clear()
-        self.task.writes.extend(map(tuple, outcome["writes"]))
+        self.task.writes.extend(map(tuple, with_writes(outcome["writes"], steered)))
         raise_command(outcome, _checkpoint_ns_for_parent_command(self.task.config[CONF]["checkpoint_ns"]))
         return dict(outcome["writes"]).get(RETURN)
 
@@ -296,6 +303,8 @@ def _applies(policy: Any, error: Exception, is_from_tool: bool) -> bool:
 
 
 def _run_node(original: Original, task: Any, retry_policy: Any, *args: object, **kwargs: object) -> Any:
+    steered = as_messages(task, steering.take(step_of(task))) if (steering := steering_of(task)) else []
+    task = with_input(task, steered)
     node = _Node(task, retry_policy)
 
     def execute() -> object:
@@ -316,10 +325,12 @@ def _run_node(original: Original, task: Any, retry_policy: Any, *args: object, *
             node.run.shape.check_node(name, task, outcome)
     if not unit.has_run:
         node.echo(outcome).invoke(task.input, task.config)
-    return node.finish(outcome)
+    return node.finish(outcome, steered)
 
 
 async def _run_node_async(original: Original, task: Any, retry_policy: Any, *args: object, **kwargs: object) -> Any:
+    steered = as_messages(task, await steering.take_async(step_of(task))) if (steering := steering_of(task)) else []
+    task = with_input(task, steered)
     node = _Node(task, retry_policy)
 
     async def execute() -> object:
@@ -342,4 +353,4 @@ async def _run_node_async(original: Original, task: Any, retry_policy: Any, *arg
             node.run.shape.check_node(name, task, outcome)
     if not unit.has_run:
         await node.echo(outcome).ainvoke(task.input, task.config)
-    return node.finish(outcome)
+    return node.finish(outcome, steered)

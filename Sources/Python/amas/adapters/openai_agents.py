@@ -27,7 +27,7 @@ PACKAGE: str = "openai-agents"
 with importing(PACKAGE):
     import agents
     from agents.run import AgentRunner
-    from agents.run_internal import guardrails, run_loop, tool_execution
+    from agents.run_internal import guardrails, run_loop, run_steps, tool_execution
 
     from . import _gateway, _objects
     from ._backtests import model_turn, parsed, response
@@ -71,7 +71,10 @@ def install(*, use_gateway: bool = True) -> None:
 def _wrap_sdk() -> None:
     wrap(AgentRunner, "run", _run, "starting_agent", "input")
     wrap(AgentRunner, "run_streamed", _run_streamed, "starting_agent", "input")
-    wrap(agents.run, "start_streaming", _start_streaming, "streamed_result")
+    wrap(agents.run, "start_streaming", _start_streaming, "streamed_result", "starting_agent", "run_config")
+    wrap(agents.RunState, "__init__", _create_state)
+    wrap(agents.run, "run_single_turn", _run_turn, "bindings", "run_config")
+    wrap(run_loop, "run_single_turn_streamed", _run_streamed_turn, "bindings", "run_config")
     wrap(run_loop, "get_model", _get_model)
     wrap(run_loop, "get_all_tools", _get_tools)
     wrap(run_loop, "get_handoffs", _get_handoffs)
@@ -90,6 +93,10 @@ class _AgentRun(Run):
         self.input: object = given
         self.turn: int = 0
         self.memory: RunSession | None = None
+        # The SDK's `RunState`, whose pending input it checks and admits before a turn.
+        self.state: Any = None
+        # Steered messages that were taken before the state existed.
+        self.early_input: list[Any] = []
         # By the `id` of a tool's output: the output, and the text that the model got for it in an earlier attempt.
         self.texts: dict[int, tuple[object, str]] = {}
         self._cancel_later: Callable[[], None] | None = None
@@ -115,6 +122,12 @@ class _AgentRun(Run):
             return await request()
 
         return note_and_request
+
+    async def steer(self, agent: Any, config: Any) -> None:
+        """Call it before each model turn, with the agent that takes it."""
+        if self.memory and self.memory.notes.steering:
+            items = await self.memory.take_messages(self.turn + 1, _guardrail_count(agent, config))
+            (self.state._pending_input if self.state else self.early_input).extend(items)
 
     def next_turn(self) -> str:
         self.turn += 1
@@ -161,12 +174,16 @@ def _durable_options(agent: Any, given: object, options: dict[str, Any]) -> Iter
     if session is not None and not isinstance(session, ConversationSession):
         session = DurableSession(session, run, run.begun)
     elif session is not None and not run.branch.level.call:
-        session = run.memory = RunSession(session, len(agent.input_guardrails) + len(config.input_guardrails or ()))
+        session = run.memory = RunSession(session, _guardrail_count(agent, config))
     token = _running.set(run)
     try:
         yield {**options, "run_config": config, "session": session}
     finally:
         _running.reset(token)
+
+
+def _guardrail_count(agent: Any, config: Any) -> int:
+    return len(agent.input_guardrails) + len(config.input_guardrails or ())
 
 
 async def _run(original: Original, runner: object, starting_agent: object, input: object, **options: Any) -> Any:
@@ -175,6 +192,7 @@ async def _run(original: Original, runner: object, starting_agent: object, input
         await run.begun
         with run.remembering():
             async with run.running(*FINAL_ERRORS):
+                await run.steer(starting_agent, durable["run_config"])
                 result = await original(runner, starting_agent, input, **durable)
             if run.memory:
                 await run.memory.commit()
@@ -194,9 +212,34 @@ async def _start_streaming(original: Original, **options: Any) -> None:
     await asyncio.wait([run.begun])
     async with run.running(*FINAL_ERRORS, may_wait_at_end=False):
         with run.remembering():
+            await run.steer(options["starting_agent"], options["run_config"])
             await original(**options)
             if run.memory and options["streamed_result"].final_output is not None:
                 await run.memory.commit()
+
+
+def _create_state(original: Original, state: Any, /, *args: object, **kwargs: object) -> None:
+    original(state, *args, **kwargs)
+    if (run := _running.get(None)) and run.state is None:
+        run.state = state
+        if run.early_input:
+            state._pending_input.extend(run.early_input)
+
+
+async def _run_turn(original: Original, **options: Any) -> Any:
+    return await _steer_next_turn(await original(**options), options["bindings"], options["run_config"])
+
+
+async def _run_streamed_turn(
+    original: Original, result: object, bindings: Any, hooks: object, context: object, config: Any, *args: object, **kwargs: object
+) -> Any:
+    return await _steer_next_turn(await original(result, bindings, hooks, context, config, *args, **kwargs), bindings, config)
+
+
+async def _steer_next_turn(result: Any, bindings: Any, config: Any) -> Any:
+    if isinstance(result.next_step, run_steps.NextStepRunAgain | run_steps.NextStepHandoff):
+        await _running.get().steer(getattr(result.next_step, "new_agent", bindings.public_agent), config)
+    return result
 
 
 async def _run_guardrail(original: Original, *args: object, **kwargs: object) -> Any:

@@ -57,11 +57,12 @@ with importing(PACKAGE):
     from ._memory import check_limit
     from ._public import showing_tool
     from ._pydantic_files import messages_for_model, result_with_files, with_files
-    from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering
+    from ._pydantic_memory import arguments_of_call, begin_notes, finish_tool_call, note_request, remembering, steer
     from ._pydantic_workspaces import DirectoryWorkspace, in_workspace, recorded_operation
     from ._recordings import record
     from ._runs import Run, Tool, Unit, before_unrecorded_tool, digest, is_in_agent, label, refuse, wrap
     from ._shared_state import tool_step
+    from ._steering import check_option
 
 __all__ = ["DirectoryWorkspace", "Durability", "gateway_model", "with_files"]
 
@@ -88,7 +89,8 @@ class Durability(BaseDurabilityCapability[Any]):
     """Stores model requests and tool calls as checkpoints. Outside of a worker's agent it does nothing.
 
     With `memory`, a run in a conversation's turn continues the messages in `ctx.history`, and adds its own.
-    It reads the newest `memory_limit` messages, or all.
+    It reads the newest `memory_limit` messages, or all. With `steering` too, it takes `ctx.new_messages()` before each
+    model request, and adds them to that request.
     """
 
     engine_spec = DurabilityEngineSpec(
@@ -102,13 +104,19 @@ class Durability(BaseDurabilityCapability[Any]):
         _records_unit_failures=True,
     )
 
-    def __init__(self, *, memory: bool = False, memory_limit: int | None = None, **options: Any) -> None:
+    def __init__(
+        self, *, memory: bool = False, memory_limit: int | None = None, steering: bool = False, **options: Any
+    ) -> None:
         check_limit("memory_limit", memory_limit)
+        check_option(steering)
+        if steering and not memory:
+            raise ValueError("steering needs memory=True")
         if memory_limit and not memory:
             raise ValueError("memory_limit needs memory=True")
         super().__init__(**options)
         self.memory: bool = memory
         self.memory_limit: int | None = memory_limit
+        self.steering: bool = steering
 
     @property
     def in_durable_context(self) -> bool:
@@ -154,6 +162,11 @@ class Durability(BaseDurabilityCapability[Any]):
                 return await super().wrap_run(ctx, handler=handler)
         finally:
             _running.set(outer)
+
+    async def before_node_run(self, ctx: RunContext[Any], *, node: Any) -> Any:
+        if self.steering and Agent.is_model_request_node(node) and (run := _run_of(self)):
+            await steer(run, ctx, node)
+        return await super().before_node_run(ctx, node=node)
 
     async def durable_sleep(self, seconds: float) -> None:
         await current().adelay(max(0, seconds))
@@ -319,7 +332,7 @@ def _iterate(original: Callable[..., Any], agent: Any, user_prompt: object = Non
     durability = Durability.from_agent(agent)
     wants_memory = durability and durability.memory and options.get("message_history") is None
     if wants_memory and not current()._attempt.branch().level.call:
-        return remembering(original, agent, user_prompt, options, durability.memory_limit)
+        return remembering(original, agent, user_prompt, options, durability.memory_limit, durability.steering)
     return original(agent, user_prompt, **options)
 
 
