@@ -9,7 +9,7 @@ import math
 import time
 import uuid
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, Literal
+from typing import Any, Literal, cast
 
 from ._client import backtests, conversations, customers, events, messages, scores, stored_data, uploads
 from ._client import files as stored_files
@@ -103,7 +103,17 @@ class TaskFailed(Error):
 
     def __init__(self, task: Task) -> None:
         super().__init__(task)
-        self.task: Task = task
+        self.task = task
+
+    @property
+    def task(self) -> Task:
+        """The finished task."""
+        return cast(Task, vars(self)["task"])
+
+    @task.setter
+    def task(self, task: Task) -> None:
+        # The replay of a checkpoint that has raised this error restores a plain dictionary.
+        vars(self)["task"] = Task(task) if type(task) is dict else task
 
     def __str__(self) -> str:
         return f"{self.task.id} {self.task.status}: {self.task.error}"

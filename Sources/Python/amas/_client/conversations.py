@@ -30,12 +30,9 @@ class Conversation:
         self._owner: dict[str, str] = {name: value for name, value in owner.items() if value is not None}
         self._label: dict[str, str] = customer_field(customer)
 
-    def get(self) -> dict[str, Any]:
-        """The conversation's document, with its `state`, `status`, `customer` and `revision`.
-
-        It raises `APIError` with the code `not_found` if the conversation does not exist.
-        """
-        return dict(restore_files(self._client._read(self._path("")), self._client._files))
+    def get(self) -> dict[str, Any] | None:
+        """Its document, with the `state`, `status`, `customer` and `revision`. None if it does not exist."""
+        return dict(restore_files(self._read(""), self._client._files)) or None
 
     def set(
         self, revision: str, *, state: Mapping[str, object] | None = None, history: Iterable[object] | None = None
@@ -103,7 +100,9 @@ class Conversation:
         """Erases the state, the history and the turns, if there are any. The key then starts empty."""
         self._request("DELETE", self._path(""))
 
-    def token(self, /, seconds: int = 3_600, *, steer: bool = False, customer: str | None = None, **limits: float) -> str:
+    def token(
+        self, /, seconds: int = 3_600, *, steer: bool = False, customer: str | None = None, **limits: float
+    ) -> str:
         """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`.
 
         The token can upload only with the limit `file_megabytes`, which is the sum of its files. With `steer`,

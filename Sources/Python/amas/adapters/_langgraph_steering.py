@@ -25,7 +25,9 @@ class GraphSteering:
         first = next((name for name in loop.nodes if name.endswith(".before_model")), MODEL_NODE)
         self._node: str = option if isinstance(option, str) else first
         if self._node not in loop.nodes:
-            refuse(f"the graph has no node {self._node!r}; pass its model's node, as in ConversationSaver(steering=NAME)")
+            refuse(
+                f"the graph has no node {self._node!r}; pass its model's node, as in ConversationSaver(steering=NAME)"
+            )
         if MESSAGES not in loop.specs or isinstance(loop.specs[MESSAGES], LastValue):
             refuse(f"steering needs the state key {MESSAGES!r} with a reducer, as MessagesState has")
 

@@ -231,9 +231,18 @@ async def _run_turn(original: Original, **options: Any) -> Any:
 
 
 async def _run_streamed_turn(
-    original: Original, result: object, bindings: Any, hooks: object, context: object, config: Any, *args: object, **kwargs: object
+    original: Original,
+    result: object,
+    bindings: Any,
+    hooks: object,
+    context: object,
+    config: Any,
+    *args: object,
+    **kwargs: object,
 ) -> Any:
-    return await _steer_next_turn(await original(result, bindings, hooks, context, config, *args, **kwargs), bindings, config)
+    return await _steer_next_turn(
+        await original(result, bindings, hooks, context, config, *args, **kwargs), bindings, config
+    )
 
 
 async def _steer_next_turn(result: Any, bindings: Any, config: Any) -> Any:

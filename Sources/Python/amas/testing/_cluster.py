@@ -87,7 +87,9 @@ class MemoryCluster:
             conversation.check_retry(task)
             turn = dict(conversation.turns[task])
             sender, message = turn.pop("sender"), turn.pop("message")
-            new = self.add_turn(task.agent, conversation.key, sender, message, turn | {"public": task.fields.get("public")})
+            new = self.add_turn(
+                task.agent, conversation.key, sender, message, turn | {"public": task.fields.get("public")}
+            )
             new.retries = task.id
             return new
 

@@ -328,16 +328,10 @@ class Conversation:
         self._environment._settle()
         return Run(self._environment, task)
 
-    def get(self) -> dict[str, Any]:
-        """Its `agent`, `key`, `customer`, `status`, `revision` and `state`. Raises `APIError` if it does not exist."""
+    def get(self) -> dict[str, Any] | None:
+        """Its `agent`, `key`, `customer`, `status`, `revision` and `state`. None if it does not exist."""
         with self._cluster.changed:
-            stored = self._existing()
-            if stored.current:
-                status = "waiting_approval" if Run(self._environment, stored.current).approvals else "running"
-            else:
-                status = "failed" if stored.own_turns[-1].status == "failed" else "idle"
-            name = {"agent": self.agent, "key": self.key, "customer": stored.customer}
-            return {**name, "status": status, "revision": stored.revision, "state": self.state()}
+            return self._document(stored) if (stored := self._stored()).turns else None
 
     def set(
         self, revision: str, *, state: Mapping[str, object] | None = None, history: Iterable[object] | None = None
@@ -349,7 +343,7 @@ class Conversation:
             if stored.current or revision != stored.revision:
                 raise conflict("a turn is unfinished" if stored.current else "the revision is not the current one")
             stored.commit(change | {"replace": "history" in change, "append": change.get("history", [])})
-            return self.get()
+            return self._document(stored)
 
     def state(self) -> dict[str, Any]:
         return dict(restore_files(copy.deepcopy(self._stored().state or {}), self._cluster.files))
@@ -385,6 +379,14 @@ class Conversation:
         with self._cluster.changed:
             delete_conversation(self._cluster, self.agent, self.key)
         self._environment._settle()
+
+    def _document(self, stored: MemoryConversation) -> dict[str, Any]:
+        if stored.current:
+            status = "waiting_approval" if Run(self._environment, stored.current).approvals else "running"
+        else:
+            status = "failed" if stored.own_turns[-1].status == "failed" else "idle"
+        name = {"agent": self.agent, "key": self.key, "customer": stored.customer}
+        return {**name, "status": status, "revision": stored.revision, "state": self.state()}
 
     def _existing(self) -> MemoryConversation:
         if not self._stored().turns:
