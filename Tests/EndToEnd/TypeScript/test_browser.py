@@ -162,3 +162,41 @@ def test_a_spent_or_revoked_token_is_an_error(visitor):
     assert visitor.run("chat.send('two').catch((error) => error.status)") == 429
     visitor.chat.revoke_tokens()
     assert visitor.run("chat.turns().catch((error) => error.name)") == "AccessDenied"
+
+
+def test_a_reply_has_reasoning_sources_and_the_latest_parts(visitor):
+    visitor.load()
+    reply = visitor.run("chat.send('research', { context: { path: '/cart' } }).then(({ id }) => chat.reply(id))")
+    assert (reply["text"], reply["reasoning"]) == ("re: research", "Let me see.\n\nFound.")
+    assert reply["sources"] == [{"url": "https://example.com/", "title": "Returns"}]
+    assert reply["parts"] == [{"name": "order", "id": "7", "data": "shipped"}, {"name": "page", "data": {"path": "/cart"}}]
+
+
+def test_a_token_steers_only_with_that_right(visitor):
+    steer = "chat.send('more', { ifBusy: 'steer' })"
+    visitor.load()
+    assert visitor.run(f"{steer}.catch((error) => error.status)") == 403
+    visitor.load(token=visitor.chat.token(steer=True))
+    visitor.run("chat.send('listen').then(follow)")
+    visitor.sees("running", "Listening.")
+    taker = visitor.run("id")
+    visitor.run(f"{steer}.then(follow)")
+    visitor.client.send(taker, "go", None)
+    visitor.sees("completed", "")
+    assert visitor.run("reply.takenBy") == taker
+    assert visitor.run("chat.reply(reply.takenBy)")["data"] == ["more"]
+    assert [turn["takenBy"] for turn in visitor.run("chat.turns()")] == [None, taker]
+
+
+def test_a_failed_turn_is_retried_and_rated(visitor):
+    visitor.load()
+    visitor.run("chat.send('flaky').then(follow)")
+    visitor.sees("failed", "")
+    failed = visitor.run("id")
+    visitor.run("chat.retry(id).then(follow)")
+    visitor.sees("completed", "re: flaky")
+    assert [turn["retries"] for turn in visitor.run("chat.turns()")] == [None, failed]
+    assert visitor.run("chat.rate(id, 'sideways').catch((error) => error.status)") == 422
+    visitor.run("chat.rate(id, 'down')")
+    (score,) = visitor.node.api("GET", f"/tasks/{visitor.run('id')}/scores")["scores"]
+    assert (score["name"], score["score"]) == ("visitor", 0)

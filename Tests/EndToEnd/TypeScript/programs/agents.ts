@@ -39,6 +39,23 @@ worker.agent(
         if (ctx.attempt === 1) throw new RetryLater("only a draft", 0);
       });
     }
+    if (ctx.message === "flaky" && ctx.unfinishedTurns.length === 0) throw new NonRetryableError("try again");
+    if (ctx.message === "listen") {
+      await ctx.step("begin", () => ctx.emit("Listening."));
+      await ctx.receive("go");
+      return ctx.newMessages();
+    }
+    if (ctx.message === "research") {
+      await ctx.step("research", () => {
+        ctx.emitReasoning("Let me ");
+        ctx.emitReasoning("see.");
+        ctx.emitData("order", "open", { id: "7" });
+        ctx.emitSource("https://example.com/", { title: "Returns" });
+        ctx.emitData("page", ctx.messageContext);
+        ctx.emitReasoning("Found.");
+        ctx.emitData("order", "shipped", { id: "7" });
+      });
+    }
     if (ctx.files.length > 0) {
       const copy = async (file) => ctx.createFile(await file.read(), { name: `copy of ${file.name}` });
       const copies = await ctx.step("copy", () => Promise.all(ctx.files.map(copy)));

@@ -152,6 +152,25 @@ async function letter(ctx) {
   return file;
 }
 
+function memory(ctx) {
+  ctx.state.count = (ctx.state.count ?? 0) + 1;
+  return ctx.state.count;
+}
+
+async function recall(ctx) {
+  const other = ctx.conversation("memory", ctx.prompt === "mutate" ? "another" : ctx.customer);
+  const seen = [ctx.messageContext, ctx.prompt === "no" ? { count: undefined } : await other.state()];
+  await other.send("one");
+  seen.push(await other.ask("two"));
+  for (let looks = { again: 2, no: 0 }[ctx.prompt] ?? 1; looks > 0; looks--) seen.push(...(await ctx.newMessages()));
+  const pieces = ctx.prompt === "again" ? ["h", "m"] : ["hm"];
+  await ctx.step("think", (ctx) => pieces.forEach((piece) => void ctx.emitReasoning(piece)), {
+    readOnly: true,
+    input: pieces,
+  });
+  return seen;
+}
+
 const worker = new Worker("backtests", { logger: null, slots: 64, graceSeconds: 0, leaseSeconds: 60 });
 worker.agent("child", () => null);
 worker.agent("generated", generated, { prompt: "a", recordDays: 1, gatewayOnly: true });
@@ -161,6 +180,14 @@ worker.agent("ordered", ordered, { prompt: "a", recordDays: 1, replayModelCalls:
 worker.agent("direct", direct, { prompt: "a", recordDays: 1 });
 worker.agent("behind", behind, { prompt: "a", recordDays: 1, gatewayOnly: true });
 worker.agent("letter", letter, { prompt: "a", recordDays: 1, gatewayOnly: true });
+worker.agent("memory", memory, { conversation: true });
+worker.agent("recall", recall, {
+  prompt: "a",
+  recordDays: 1,
+  gatewayOnly: true,
+  conversation: true,
+  conversationAgents: ["memory"],
+});
 worker.agent("last", () => null);
 const running = worker.run();
 after(() => Promise.all([worker.stop(), running]));
@@ -338,4 +365,14 @@ test("another version is the same only if nothing visible differs", async (t) =>
     assert.equal(run.outcome, outcome, JSON.stringify(run));
     assert.match(run.first_difference?.message ?? "", message);
   }
+});
+
+test("another conversation and new messages come from the record, and only sending is an effect", async () => {
+  const turn = await client.conversation("recall", "a", { customer: "42" }).send("hi", { context: "page" });
+  assert.deepEqual((await client.wait(turn.id)).data, ["page", {}, 2]);
+  for (const [prompt, outcome] of Object.entries({ a: "same", again: "same", no: "same", mutate: "diverged" })) {
+    const { runs } = await backtest("recall", [turn], { prompt });
+    assert.equal(runs[0].outcome, outcome, JSON.stringify(runs));
+  }
+  assert.deepEqual(await client.conversation("memory", "42").state(), { count: 2 });
 });

@@ -154,3 +154,63 @@ test("files and bytes are uploaded", async () => {
   await assert.rejects(client.upload(new Uint8Array(9)), /needs a name/);
   await assert.rejects(client.upload(`${configuration}/none`), { code: "ENOENT" });
 });
+
+test("a customer's work is listed and erased, and another's stays", async () => {
+  const [customer, other] = [`a/b é+?${randomUUID()}`, randomUUID()];
+  const chat = client.conversation("chat", randomUUID(), { customer });
+  const kept = client.conversation("chat", randomUUID(), { customer: other });
+  const files = [{ name: "bag.txt", data: Buffer.from("a bag") }];
+  const holder = new Client({ token: await chat.token() }).conversation("chat", chat.key);
+  await Promise.all([holder.ask("one"), kept.ask("one")]);
+  const [copy] = await chat.ask("two", { files });
+  const task = await client.run("echo", {}, { customer, files, tags: ["a", "b"] });
+  const file = await client.createFile(Buffer.from("a note"), { name: "note.txt", customer });
+  const target = await client.upload(Buffer.from("a,b"), { name: "sales.csv", customer });
+  assert.equal((await chat.get()).customer, customer);
+  assert.equal((await client.tasks({ customer })).length, 3);
+  assert.equal((await client.tasks({ customer, limit: 2 })).length, 2);
+  assert.deepEqual(
+    (await client.tasks({ customer, tags: ["a", "b"], taskType: "echo" })).map(({ id }) => id),
+    [task.id],
+  );
+  await assert.rejects(client.conversation("chat", chat.key, { customer: other }).send("three"), { status: 409 });
+
+  const { status, conversations, tokens } = await client.eraseCustomer(customer, { timeout: 120 });
+  assert.deepEqual([status, conversations, tokens], ["finished", 1, 1]);
+  assert.deepEqual([await client.tasks({ customer }), await chat.turns(), await kept.history()], [[], [], ["one"]]);
+  for (const each of [copy, file, task.files[0]]) await assert.rejects(client.download(each), { status: 404 });
+  await assert.rejects(client.submit("echo", {}, { files: [target] }), { status: 422 });
+  await assert.rejects(holder.send("four"), { status: 401 });
+});
+
+test("ask returns the result of the turn that has taken its message", async () => {
+  const chat = client.conversation("chat", randomUUID());
+  const holder = new Client({ token: await chat.token({ steer: true }) }).conversation("chat", chat.key);
+  const { id } = await holder.send("listen");
+  await suspended(id);
+  const replies = [];
+  for (const sender of [holder, new Client({ minimal: true }).conversation("chat", chat.key)]) {
+    const options = { ifBusy: "steer", public: sender === holder ? undefined : true } as const;
+    replies.push(sender.ask(replies.length, options));
+    while ((await chat.turns()).length <= replies.length) await sleep(20);
+  }
+  await client.send(id, "go");
+  assert.deepEqual(await Promise.all(replies), [
+    [0, 1],
+    [0, 1],
+  ]);
+});
+
+test("a failed turn is retried once, also if the response is lost, and the state is set", async (t) => {
+  const chat = client.conversation("chat", randomUUID());
+  await assert.rejects(chat.get(), { status: 404 });
+  await assert.rejects(chat.ask("flaky"), TaskFailed);
+  const { id } = await (await breakingAt(t, "HTTP/1.1 201")).conversation("chat", chat.key).retry();
+  assert.equal((await client.wait(id)).data, "re: flaky");
+  assert.equal((await chat.turns()).length, 2);
+  const { revision } = await chat.get();
+  const change = { state: { lastOrder: 2n ** 60n }, history: [{ someField: 1 }] };
+  await chat.set(revision, change);
+  assert.deepEqual({ state: await chat.state(), history: await chat.history() }, change);
+  await assert.rejects(chat.set(revision, { state: {} }), { status: 409 });
+});
