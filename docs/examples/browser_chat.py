@@ -26,11 +26,14 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         # Each token has a budget of its own. A real application checks a login here, and limits how many a user gets.
-        known = re.search(r"\bvisitor=([0-9a-f]{32})", self.headers.get("Cookie", ""))
+        known = re.search(r"\bvisitor=([0-9a-f]{32})\.([0-9a-f]{8})", self.headers.get("Cookie", ""))
         visitor = known[1] if known else secrets.token_hex(16)
-        chat = client.conversation("chat", f"visitor:{visitor}")
+        # The token selects the conversation, so a new chat is a token for another key.
+        number = known[2] if known and self.path != "/new-chat" else secrets.token_hex(4)
+        chat = client.conversation("chat", f"visitor:{visitor}:{number}", customer=visitor)
         token = chat.token(seconds=900, budget_usd=0.25, file_megabytes=50)
-        headers = {"Content-Type": "application/json", "Set-Cookie": f"visitor={visitor}; HttpOnly; SameSite=Strict"}
+        cookie = f"visitor={visitor}.{number}; HttpOnly; SameSite=Strict"
+        headers = {"Content-Type": "application/json", "Set-Cookie": cookie}
         self.respond(json.dumps({"token": token, "urls": URLS}).encode(), headers)
 
     def respond(self, body: bytes, headers: dict[str, str]) -> None:

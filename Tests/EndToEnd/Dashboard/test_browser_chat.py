@@ -5,8 +5,10 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 from pathlib import Path
 
+import amas
 import pytest
 from harness import NODES, eventually, is_listening
 from playwright.sync_api import expect
@@ -49,6 +51,67 @@ def killed(cluster, node):
     finally:
         cluster.script("start", node)
         eventually(has_recovered, f"{node} to recover")
+
+
+def support(ctx):
+    if ctx.message == "flaky" and not ctx.unfinished_turns:
+        raise amas.NonRetryableError("the order system is down")
+    if ctx.message == "cancel":
+        ctx.approval("cancel", "Cancel <b>order</b> 7?", {"number": 7}, public=True)
+    ctx.emit_reasoning("This is no part of the text.")
+    return f"re: {ctx.message}"
+
+
+@pytest.fixture
+def example(cluster, start):
+    """Returns the address of the example's page, whose agent is `support`."""
+    worker = amas.Worker(queue="chat", url=cluster.url, token=cluster.key)
+    worker.agent("chat", conversation=True)(support)
+    thread = threading.Thread(target=worker.run)
+    thread.start()
+    port = cluster.port + 82
+    start("browser_chat.py", NODES, str(port))
+    eventually(lambda: is_listening(port) and cluster.send("GET", "/api/v1/agents/chat").status == 200, "the example")
+    yield f"http://localhost:{port}/"
+    worker.stop()
+    thread.join()
+    for conversation in cluster.api("GET", "/conversations?agent=chat")["conversations"]:
+        cluster.api("DELETE", f"/agents/chat/conversations/{conversation['key']}")
+
+
+def test_a_visitor_retries_rates_decides_and_starts_a_new_chat(cluster, page, example, tmp_path):
+    def send(text):
+        page.get_by_label("Message").fill(text)
+        page.get_by_role("button", name="Send").click()
+
+    messages = page.locator("#messages p:not(:empty)")
+    page.goto(example)
+    send("flaky")
+    expect(page.get_by_role("status")).to_have_text("The reply failed.")
+    page.reload()
+    page.get_by_role("button", name="Retry").click()
+    expect(messages).to_have_text(["flaky", "re: flaky"])
+    page.get_by_role("button", name="Good reply").click()
+    expect(page.get_by_role("button", name="Good reply")).to_have_attribute("aria-pressed", "true")
+    rated = page.locator(".assistant").last.get_attribute("id")
+    assert [score["score"] for score in cluster.api("GET", f"/tasks/{rated}/scores")["scores"]] == [1]
+
+    send("cancel")
+    page.get_by_role("button", name="Reject").click()
+    send("cancel")
+    expect(page.get_by_role("status")).to_have_text("Waiting for approval.")
+    page.reload()
+    expect(page.get_by_text('Cancel <b>order</b> 7? {"number":7}')).to_be_visible()
+    page.screenshot(path=tmp_path / "approval.png")
+    page.get_by_role("button", name="Approve").click()
+    expect(messages).to_have_text(["flaky", "re: flaky", "cancel", "cancel", "re: cancel"])
+
+    page.get_by_role("button", name="New chat").click()
+    expect(messages).to_have_count(0)
+    send("hello")
+    expect(messages).to_have_text(["hello", "re: hello"])
+    first, second = cluster.api("GET", "/conversations?agent=chat")["conversations"]
+    assert first["customer"] and first["customer"] == second["customer"]
 
 
 def test_a_reply_survives_a_reload_and_the_death_of_its_worker_and_node(cluster, page, start, tmp_path):
