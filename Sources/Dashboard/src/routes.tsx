@@ -14,6 +14,7 @@ import { BacktestPage } from "./pages/backtests/BacktestPage";
 import { Backtests } from "./pages/backtests/Backtests";
 import { ConversationPage } from "./pages/conversations/ConversationPage";
 import { Conversations } from "./pages/conversations/Conversations";
+import { CustomerPage } from "./pages/conversations/CustomerPage";
 import { Errors } from "./pages/Errors";
 import { GraphPage } from "./pages/GraphPage";
 import { Inbox } from "./pages/Inbox";
@@ -201,6 +202,7 @@ const routes: Route[] = [
   { path: "/tasks/new", permission: "task:create", render: () => <NewTask /> },
   { path: "/tasks/*", permission: "task:read", render: (id) => <TaskPage key={id} id={id} /> },
   { path: "/conversations/*", permission: "task:execute", render: (id) => <ConversationPage key={id} agent={id} /> },
+  { path: "/conversations/-/customer", permission: "task:execute", render: () => <CustomerPage /> },
   { path: "/integrations/*", permission: "integration:read", render: (id) => <IntegrationPage key={id} id={id} /> },
   {
     path: "/integrations/-/deliveries/*",

@@ -27,6 +27,7 @@ const slowOperations: Partial<Record<Operation, number>> = {
   "POST /api/v1/mcp/servers": 60,
   "PATCH /api/v1/mcp/servers/{server_name}": 60,
   "POST /api/v1/mcp/servers/{server_name}/refresh": 60,
+  "DELETE /api/v1/customers/{customer_id}": 20,
   "GET /api/v1/keyring": 60,
   "POST /api/v1/keyring/reseal": 60,
   "GET /api/v1/tasks/{task_id}/data": 60,
@@ -38,6 +39,7 @@ const copySeconds = 60;
 
 /** Their responses hold users' JSON, which is shown with all its digits. */
 const exactOperations: Operation[] = [
+  "GET /api/v1/agents/{agent_id}/conversations/{key}",
   "GET /api/v1/tasks/{task_id}",
   "GET /api/v1/tasks/{task_id}/progress",
   "GET /api/v1/tasks/{task_id}/journal",
@@ -70,6 +72,14 @@ export class ApiError extends Error {
 
 export function asApiError(error: unknown): ApiError {
   return error instanceof ApiError ? error : new ApiError(-1, "client", error instanceof Error ? error.message : "");
+}
+
+/** Resolves to null if the resource does not exist. */
+export function orMissing<Data>(request: Promise<Data>): Promise<Data | null> {
+  return request.catch((error) => {
+    if (asApiError(error).status === 404) return null;
+    throw error;
+  });
 }
 
 /** `crypto.randomUUID` is missing on pages without TLS. */

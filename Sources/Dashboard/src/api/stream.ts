@@ -6,10 +6,10 @@ import { type ApiError, asApiError } from "./http";
 import type { Schemas } from "./schema";
 import { pause } from "./useResource";
 
-/** Consecutive strings of one part, one other value, or a message that the user has sent from this page. */
+/** Consecutive strings or reasoning of one part, one other value, or a message that the user has sent from this page. */
 export interface Block {
   key: string;
-  kind: "text" | "value" | "sent";
+  kind: "text" | "reasoning" | "value" | "sent";
   text: string;
   /** The value, if it names files. */
   withFiles?: unknown;
@@ -50,16 +50,24 @@ function valueBlock(value: unknown): Pick<Block, "kind" | "text" | "withFiles"> 
   return { kind: "value", text: isOnlyFiles(value) ? "" : exactText(value), withFiles };
 }
 
+/** Returns nothing for a value that is not a piece of a longer text. */
+function pieceOf(value: unknown): Pick<Block, "kind" | "text"> | undefined {
+  if (typeof value === "string") return { kind: "text", text: value };
+  const { type, text } = (value ?? {}) as { type?: unknown; text?: unknown };
+  return type === "amas.reasoning" && typeof text === "string" ? { kind: "reasoning", text } : undefined;
+}
+
 function withPage(old: Transcript, { items, reset }: Schemas["StreamPage"]): Transcript {
   let blocks = reset ? [] : old.blocks.map((block) => ({ ...block }));
   for (const { offset, part, step, value, discard } of items) {
     // The steps of a plan run side by side, and each continues its own text.
     const last = blocks.filter((block) => block.step === step || block.kind === "sent").at(-1);
     const place = { key: `${offset}`, part, step };
+    const piece = pieceOf(value);
     if (discard) blocks = blocks.filter((block) => block.part !== part);
-    else if (typeof value !== "string") blocks.push({ ...place, ...valueBlock(value) });
-    else if (last?.kind === "text" && last.part === part) last.text += value;
-    else blocks.push({ ...place, kind: "text", text: value });
+    else if (!piece) blocks.push({ ...place, ...valueBlock(value) });
+    else if (last?.kind === piece.kind && last.part === part) last.text += piece.text;
+    else blocks.push({ ...place, ...piece });
   }
   return bounded({ blocks, isCut: reset ? reset === "truncated" : old.isCut });
 }

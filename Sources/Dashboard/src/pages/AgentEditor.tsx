@@ -82,6 +82,17 @@ function WorkerFields({ agent, error }: { agent?: Agent; error: (name: string) =
           <input name="child_task_types" defaultValue={agent?.child_task_types?.join(", ")} autoCapitalize="none" />
         </Field>
         <Field
+          label="Allowed conversations"
+          hint="Agents whose conversations it may read and ask."
+          error={error("conversation_agents")}
+        >
+          <input
+            name="conversation_agents"
+            defaultValue={agent?.conversation_agents?.join(", ")}
+            autoCapitalize="none"
+          />
+        </Field>
+        <Field
           label="Cancellation grace (seconds)"
           hint="How long a cancelled agent may run compensating checkpoints."
           error={error("cancel_grace_seconds")}
@@ -139,6 +150,7 @@ function AgentForm(props: { agent?: Agent; builtIn: Agent[] }): ReactElement {
       max_turns: Number(values("max_turns")) || undefined,
       ...(hasWorkers && {
         child_task_types: names(values("child_task_types")),
+        conversation_agents: names(values("conversation_agents")),
         cancel_grace_seconds: Number(values("cancel_grace_seconds")),
         record_days: Number(values("record_days")),
         replay_model_calls: values("replay_model_calls") !== "",

@@ -100,6 +100,7 @@ function Details({ agent }: { agent: Agent }): ReactElement {
             Queue: agent.queue && <Link to="/workers">{agent.queue}</Link>,
             "Maximum turns": agent.max_turns,
             "Allowed children": agent.child_task_types?.join(", "),
+            "Allowed conversations": agent.conversation_agents?.join(", "),
             "Cancellation grace": !!agent.cancel_grace_seconds && duration(agent.cancel_grace_seconds),
             "Model calls": agent.replay_model_calls && "Stored, and replayed in later attempts",
             "Records for backtests": !!agent.record_days && `Kept for ${plural(agent.record_days, "day")}`,

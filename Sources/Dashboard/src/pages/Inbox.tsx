@@ -1,4 +1,4 @@
-import { type ReactElement, useEffect, useRef, useState } from "react";
+import { type ReactElement, useState } from "react";
 import { allPages, api, read } from "../api/client";
 import { failureText, type Task, useTaskPermission } from "../api/resources";
 import { useAccount } from "../api/session";
@@ -12,8 +12,9 @@ import { count, words } from "../format";
 import { Link } from "../router";
 import { Deliveries } from "./automation/Deliveries";
 import { type Bulk, BulkDialog } from "./BulkDialog";
-import { Approvals } from "./task/Approvals";
+import { useOrigin } from "./conversations/useOrigin";
 import { RepeatedEffectsWarning, ResumeButton } from "./task/Resume";
+import { TaskApprovals } from "./task/TaskApprovals";
 import { UnknownOutcome } from "./task/UnknownOutcome";
 import type { Target } from "./useBulkRequests";
 
@@ -55,7 +56,7 @@ export function Inbox(): ReactElement {
             >
               {approvals.length === 0 && <Empty>Nothing awaits approval.</Empty>}
               {approvals.map((task) => (
-                <TaskApprovals key={task.task_id} summary={task} />
+                <InboxApprovals key={task.task_id} summary={task} />
               ))}
             </Card>
             <Card
@@ -103,24 +104,8 @@ export function Inbox(): ReactElement {
   );
 }
 
-/** A decision needs the task's parameters, which lists leave out. */
-function TaskApprovals({ summary }: { summary: Task }): ReactElement {
-  const path = { task_id: summary.task_id };
-  const details = useResource(`${summary.task_id} ${summary.waiting?.message}`, () =>
-    Promise.all([
-      read("GET /api/v1/tasks/{task_id}", { path }),
-      read("GET /api/v1/tasks/{task_id}/progress", { path }),
-    ]),
-  );
-  // A step's next request leaves the waiting message as it is.
-  const revision = useRef(summary.revision);
-  useEffect(() => {
-    if (revision.current !== summary.revision) details.reload();
-    revision.current = summary.revision;
-  });
-  return (
-    <Loaded resource={details}>{([task, progress]) => <Approvals task={task} progress={progress} showsTask />}</Loaded>
-  );
+function InboxApprovals({ summary }: { summary: Task }): ReactElement {
+  return <TaskApprovals summary={summary} facts={useOrigin(summary)} showsTask />;
 }
 
 async function allDeadLetters(): Promise<Target[]> {

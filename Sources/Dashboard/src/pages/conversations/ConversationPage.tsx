@@ -12,10 +12,19 @@ import { CodeBlock } from "../../components/Values";
 import { exactText, revealed } from "../../json";
 import { navigate, useLocation, withQuery } from "../../router";
 import { BrowserAccess } from "./BrowserAccess";
+import { EditState } from "./EditState";
 import { HistoryCard } from "./HistoryCard";
-import { Turn } from "./Turn";
+import { CustomerLink, ownerText } from "./names";
+import { Turn, type TurnSummary } from "./Turn";
 
 const turnsPerPage = 20;
+
+/** The cluster decides in the end, because it also knows the turns on other pages. */
+function canRetry(turn: TurnSummary, turns: TurnSummary[]): boolean {
+  const isSuperseded = (later: TurnSummary): boolean =>
+    later.retries === turn.task_id || (later.number > turn.number && later.status === "completed" && !later.taken_by);
+  return (turn.status === "failed" || turn.status === "cancelled") && !turns.some(isSuperseded);
+}
 
 export function ConversationPage({ agent }: { agent: string }): ReactElement {
   const account = useAccount();
@@ -27,14 +36,14 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
   const conversation = useResource(
     `${query}`,
     async () => {
-      const [{ state, state_lost }, { turns }] = await Promise.all([
+      const [stored, { turns }] = await Promise.all([
         api("GET /api/v1/agents/{agent_id}/conversations/{key}", { path, query: owner }),
         api("GET /api/v1/agents/{agent_id}/conversations/{key}/turns", {
           path,
           query: { ...owner, limit: turnsPerPage, before: Number(before) || undefined },
         }),
       ]);
-      return { state, isLost: state_lost, turns: turns.reverse() };
+      return { stored, turns: turns.reverse() };
     },
     { pollSeconds: 2 },
   );
@@ -50,6 +59,12 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
     if (before) navigate(withQuery({ before: "" }));
   }
 
+  async function retry(task_id: string): Promise<string> {
+    await api("POST /api/v1/agents/{agent_id}/conversations/{key}/retry", { path, query: owner, body: { task_id } });
+    if (before) navigate(withQuery({ before: "" }));
+    return "The message runs again in a new turn.";
+  }
+
   async function erase(): Promise<string> {
     await api("DELETE /api/v1/agents/{agent_id}/conversations/{key}", { path, query: owner });
     navigate(`/conversations?${new URLSearchParams({ agent })}`, { replace: true });
@@ -62,10 +77,21 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
   }
 
   const oldest = conversation.data?.turns[0]?.number ?? 1;
+  const summary = conversation.data?.stored;
   return (
     <Page
       title={revealed(path.key)}
-      subtitle={[agent, owner.team ? `Team ${owner.team}` : owner.user].filter(Boolean).join(" · ")}
+      subtitle={
+        <span>
+          {[agent, ownerText(owner)].filter(Boolean).join(" · ")}
+          {summary?.customer && (
+            <>
+              {" · Customer "}
+              <CustomerLink customer={summary.customer} owner={summary} />
+            </>
+          )}
+        </span>
+      }
       actions={
         account.may("task:delete") && (
           <DialogButton label="Delete" title="Delete this conversation?" isDestructive onConfirm={erase}>
@@ -75,9 +101,9 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
       }
     >
       <Loaded resource={conversation}>
-        {({ state, isLost, turns }) => (
+        {({ stored, turns }) => (
           <>
-            {isLost && (
+            {stored.state_lost && (
               <Card
                 title="State lost"
                 actions={
@@ -100,14 +126,23 @@ export function ConversationPage({ agent }: { agent: string }): ReactElement {
                   onChange={(number) => navigate(withQuery({ before: number }))}
                 />
                 {turns.map((turn) => (
-                  <Turn key={turn.task_id} turn={turn} />
+                  <Turn
+                    key={turn.task_id}
+                    turn={turn}
+                    onRetry={
+                      account.may("task:create") && canRetry(turn, turns) ? () => retry(turn.task_id) : undefined
+                    }
+                  />
                 ))}
                 {account.may("task:create") && <MessageBox conversation={{ path, owner }} onSend={send} />}
               </div>
             </Card>
-            <Card title="State">
-              <CodeBlock label="state" text={exactText(state ?? {})} />
-              <Files value={state} />
+            <Card
+              title="State"
+              actions={account.may("task:create") && <EditState name={{ path, owner }} conversation={stored} />}
+            >
+              <CodeBlock label="state" text={exactText(stored.state ?? {})} />
+              <Files value={stored.state} />
             </Card>
             <HistoryCard name={{ path, owner }} />
             {account.may("task:create") && <BrowserAccess name={{ agent, key: path.key, ...owner }} />}

@@ -1,8 +1,10 @@
 import { type ReactElement, useEffect, useState } from "react";
 import { read } from "../../api/client";
+import type { Reply } from "../../api/http";
 import { costWithChildren, isFinished, outcomeText, type Task } from "../../api/resources";
 import { useStream } from "../../api/stream";
 import { useResource } from "../../api/useResource";
+import { ActionButton } from "../../components/Dialog";
 import { ErrorNotice } from "../../components/Feedback";
 import { Files } from "../../components/Files";
 import { Badge, Time } from "../../components/Values";
@@ -10,12 +12,18 @@ import { isOnlyFiles } from "../../files";
 import { dollars } from "../../format";
 import { exactText } from "../../json";
 import { Link, taskPath } from "../../router";
+import { TurnApprovals } from "./TurnApprovals";
+
+export type TurnSummary = Reply<"GET /api/v1/agents/{agent_id}/conversations/{key}/turns">["turns"][number];
 
 interface Props {
-  turn: { number: number; task_id: string; sender: string; message: unknown; files?: unknown; created_at: string };
+  turn: TurnSummary;
+  /** Only a turn that may be retried has it. */
+  onRetry?: () => Promise<string>;
 }
 
-function textOf(value: unknown): string {
+/** A message or a result as the page shows it. Its files are listed apart. */
+export function textOf(value: unknown): string {
   if (isOnlyFiles(value)) return "";
   return typeof value === "string" ? value : exactText(value);
 }
@@ -26,7 +34,8 @@ function resultOf(task: Task | undefined): unknown {
 }
 
 /** A message and its reply: the turn's result, or else what it has emitted. */
-export function Turn({ turn: { number, task_id, sender, message, files, created_at } }: Props): ReactElement {
+export function Turn({ turn, onRetry }: Props): ReactElement {
+  const { number, task_id, sender, message, files, context, taken_by, retries, created_at } = turn;
   const [isRunning, setRunning] = useState(false);
   const { data: task, error } = useResource(task_id, () => read("GET /api/v1/tasks/{task_id}", { path: { task_id } }), {
     pollSeconds: isRunning ? 1 : undefined,
@@ -42,6 +51,17 @@ export function Turn({ turn: { number, task_id, sender, message, files, created_
     <article className="turn" aria-label={`Turn ${number}`}>
       {sent && <p className="emitted-sent">{sent}</p>}
       <Files value={[files, message]} className="sent" />
+      {context !== undefined && context !== null && (
+        <details>
+          <summary>Context from the sender</summary>
+          <p className="emitted-value">{exactText(context)}</p>
+        </details>
+      )}
+      {taken_by && (
+        <p className="muted">
+          The reply of <Link to={taskPath(taken_by)}>an earlier turn</Link> covers this message.
+        </p>
+      )}
       {reply && <p>{reply}</p>}
       {showsStream &&
         blocks
@@ -53,15 +73,19 @@ export function Turn({ turn: { number, task_id, sender, message, files, created_
           ))}
       <Files value={[blocks.map(({ withFiles }) => withFiles), result]} />
       {task?.status === "failed" && <p className="error">{outcomeText(task)}</p>}
+      {task && <TurnApprovals task={task} />}
       <ErrorNotice error={error} />
       <p className="row muted small">
         {task && task.status !== "completed" && (
           <Badge status={task.status} label={task.status === "pending" && task.started_at ? "waiting" : undefined} />
         )}
-        <span>Reply to {sender}</span>
+        <span>
+          {retries ? "Retried reply" : "Reply"} to {sender}
+        </span>
         <Time value={created_at} />
         {task && <span>{dollars(costWithChildren(task.execution_metadata))}</span>}
         <Link to={taskPath(task_id)}>Journal</Link>
+        {onRetry && <ActionButton className="small" label="Retry" subject={`turn ${number}`} onClick={onRetry} />}
       </p>
     </article>
   );

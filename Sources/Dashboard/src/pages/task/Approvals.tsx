@@ -1,4 +1,4 @@
-import { type ReactElement, useState } from "react";
+import { type ReactElement, type ReactNode, useState } from "react";
 import { api } from "../../api/client";
 import { attachedFiles, type Progress, type Task, useAgents, useTaskPermission } from "../../api/resources";
 import { ActionButton, DialogButton } from "../../components/Dialog";
@@ -19,6 +19,8 @@ interface Props {
   approval: NonNullable<Progress["steps"][number]["approval"]>;
   /** Whether to name the task, outside its own page. */
   showsTask?: boolean;
+  /** Further facts about the task. */
+  facts?: Record<string, ReactNode>;
 }
 
 type ListProps = Omit<Props, "step" | "approval"> & { progress: Progress };
@@ -56,7 +58,7 @@ function Background({ task }: { task: Task }): ReactElement {
   );
 }
 
-function Approval({ task, step, approval, showsTask }: Props): ReactElement {
+function Approval({ task, step, approval, showsTask, facts }: Props): ReactElement {
   const mayDecide = useTaskPermission()("task:approve", task);
   const agent = useAgents().data?.find((one) => one.agent_id === step.agent);
   // A running step has asked to take one action. The decision names the request, so it cannot apply to a later one.
@@ -81,6 +83,7 @@ function Approval({ task, step, approval, showsTask }: Props): ReactElement {
         items={{
           // A subject narrows the decision to one action of the step.
           Action: revealed(approval.subject ?? request ?? `Run step ${step.id}`),
+          ...facts,
           Agent: agent ? `${agent.name} (${step.agent})` : step.agent,
           Tools: !request && agent?.tools.map((tool) => tool.name).join(", "),
           Target: task.target && <code>{task.target}</code>,
