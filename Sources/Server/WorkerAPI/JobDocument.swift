@@ -21,6 +21,7 @@ struct JobDocument {
         (name: "verdicts", since: ClusterState.verdictsSince),
         (name: "files", since: ClusterState.filesSince),
         (name: "directories", since: ClusterState.directoriesSince),
+        (name: "chats", since: ClusterState.chatsSince),
     ]
 
     private let job: JobView
@@ -161,6 +162,7 @@ struct JobDocument {
                 json.field("task_type", spec.taskType)
                 json.field("target", spec.target.isEmpty ? nil : spec.target)
                 json.field("created_by", spec.createdBy)
+                json.field("customer", spec.hasCustomer ? spec.customer.label : nil)
                 json.field("prompt", instructions?.prompt ?? "")
                 json.field("model", instructions?.model.isEmpty == false ? instructions?.model : ModelChoice.automatic)
                 json.field("overrides", strings: instructions?.overrides ?? [])

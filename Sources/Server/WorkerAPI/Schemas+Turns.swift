@@ -9,6 +9,14 @@ extension Schemas {
             "WorkHistory",
             underLease([:], optional: ["start": whole(HistoryPage.starts), "limit": whole(HistoryPage.requestedItems)])
         ),
+        (
+            "WorkNewMessages",
+            underLease(
+                ["name": checkpointName],
+                optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds])
+        ),
+        ("WorkConversationName", underLease(conversationName, optional: ["shared": boolean])),
+        ("ConversationState", record(["state": anything])),
         ("WorkHistoryPage", record(["items": list(of: anything), "start": integer, "length": integer])),
         (
             "LeasedTurn",
@@ -16,9 +24,18 @@ extension Schemas {
                 [
                     "key": string, "turn": integer, "sender": string, "message": anything, "state": anything,
                     "history_length": integer, "unfinished_turns": list(of: unfinishedTurn),
-                ], optional: ["files": files, "directory": record(["key": string, "packs": packs])])
+                ],
+                optional: ["files": files, "context": anything, "directory": record(["key": string, "packs": packs])])
         ),
     ]
+
+    private static let conversationName: [String: JSONValue] = [
+        "agent": text(1...Limits.version1.identifierBytes), "key": text(1...ConversationLimits.keyBytes),
+    ]
+
+    static let conversationTarget: JSONValue = object(
+        conversationName.merging(["shared": boolean, "waits": boolean]) { $1 }, required: ["agent", "key"],
+        isClosed: true)
 
     static let jobConversation: JSONValue = record(
         ["key": string, "turn": integer],

@@ -81,7 +81,7 @@ extension Schemas {
                 "description": .string(
                     "These fields of NewTurn: " + ChildSubmission.reportFields.joined(separator: ", ")),
             ],
-        ], optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds])
+        ], optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds, "to": conversationTarget])
 
     private static let childOutcome: JSONValue = childRecord(with: [
         "result": anything, "summary": nullable(string), "error_details": anything,

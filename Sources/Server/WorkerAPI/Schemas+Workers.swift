@@ -234,6 +234,6 @@ extension Schemas {
         "cancelling": boolean,
         "deferred": ["type": "boolean", "description": "The parameters and inputs were left out: call /work/job."],
         "version": nullable(string), "dry_replay": boolean, "recorded": boolean, "features": list(of: string),
-        "overrides": list(of: string), "files": files,
+        "overrides": list(of: string), "files": files, "customer": nullable(string),
     ]
 }

@@ -31,7 +31,7 @@ extension WorkRoutes {
     /// `POST /api/v1/work/send`
     func sendToConversation(_ call: Call) async throws(Problem) -> Answer {
         let body = try JSONNode.object(
-            call.body, fields: ["lease", "name", "call", "started", "message"], limits, opaque: ["message"])
+            call.body, fields: ["lease", "name", "call", "started", "message", "to"], limits, opaque: ["message"])
         return try await spawn(from: .message, of: body, call)
     }
 
@@ -51,11 +51,16 @@ extension WorkRoutes {
         try await Problem.reporting {
             try step.requireProtocolTwo(for: "a child")
             guard (step.checkpoint(named: command.name)?.details.contentCode ?? .pending) == .pending else { return }
-            let child =
-                switch field {
-                case .task: try await children.prepare(content, of: call, under: step.job)
-                case .message: try await children.prepare(report: content, of: call, under: step.job)
-                }
+            let child: (task: SubmitTask, call: Call)
+            if let to = body["to"] {
+                let target = try target(to, of: step.job)
+                command.targetCode = target.isShared ? .shared : .customer
+                child = try await children.prepare(message: content, to: target, of: call, under: step.job)
+            } else if field == .message {
+                child = try await children.prepare(report: content, of: call, under: step.job)
+            } else {
+                child = try await children.prepare(content, of: call, under: step.job)
+            }
             try await start(child, as: command, under: step)
         }
         guard let row = step.checkpoint(named: command.name) else { throw Problem(step.staleLease) }
@@ -64,6 +69,17 @@ extension WorkRoutes {
             json.field("name", command.name)
             json.field("value", object: { $0.field("task_id", row.child.taskID) })
         }
+    }
+
+    private func target(_ node: JSONNode, of job: JobView) throws(Problem) -> ConversationTarget {
+        var fields = try node.fields(ConversationTarget.fields + ["waits"], at: "to")
+        let waits = fields.flag("waits") ?? false
+        let target = try ConversationTarget(&fields, within: "to", for: job, in: cluster.state)
+        guard !waits || !cluster.state.isConversation(target.name, of: job.task) else {
+            throw .invalid(
+                "to", "a task cannot ask its own conversation, because its turns run one at a time; use send")
+        }
+        return target
     }
 
     private func start(
@@ -96,6 +112,8 @@ extension WorkRoutes {
         case .rejected(.invalid(field: "lineage")):
             throw Problem(.tooLarge, "a task can have \(Limits.version1.ancestors) ancestors")
         case .rejected(.conversation(.unknown)): throw .invalid("message", "the conversation was deleted")
+        case .rejected(.conversation(let refusal)) where refusal == .otherCustomer || refusal == .customerErasing:
+            throw .invalid(command.hasTurn ? "message" : "task", refusal.explanation)
         case .rejected(.conversation(.tooManyTurns)):
             throw Problem(.overloaded, ConversationRefusal.tooManyTurns.explanation)
         case .rejected(let rejection): throw Problem(step.error(for: rejection, of: .childSpawned(command)))
@@ -130,7 +148,7 @@ extension WorkRoutes {
             for id in ids {
                 var document = Array("null".utf8)
                 if let child = try await tasks.child(id, of: parent, in: state) {
-                    document = try await outcome(of: child)
+                    document = try await outcome(of: child, for: state.task(parent))
                 } else if let key = TaskKey(tenant: parent.tenant, id: id), !cluster.state.isDeleted(key) {
                     missing.insert(id)
                 }
@@ -157,7 +175,7 @@ extension WorkRoutes {
         throw .invalid("task_ids", "\(other) is not a child of this turn; let it send to the conversation instead")
     }
 
-    private func outcome(of child: StoredTask) async throws(Problem) -> [UInt8] {
+    private func outcome(of child: StoredTask, for parent: TaskView?) async throws(Problem) -> [UInt8] {
         guard !child.isLostInRecovery else {
             throw Problem(.valueLost, "the outcome of the child \(child.key.id) was lost with PostgreSQL's data")
         }
@@ -167,6 +185,9 @@ extension WorkRoutes {
         {
             let value = try await Problem.offLoop { try await values.result(file, of: child.key) }
             result?.replaceSubrange(null.indices, with: value)
+        }
+        if child.execution.outlivesParent, let result, let parent {
+            try await children.copyFiles(inResult: result, of: child.key, to: parent)
         }
         return JSONWriter.document { json in
             json.object { json in

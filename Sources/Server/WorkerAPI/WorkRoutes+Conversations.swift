@@ -46,7 +46,7 @@ extension WorkRoutes {
     func opening(ofTurn step: LeasedStep, within room: Int) async throws(Problem) -> TurnOpening? {
         let leased = try leasedTurn(step)
         let conversation = leased.conversation
-        let bytes = leased.turn.message.length + conversation.state.length
+        let bytes = leased.turn.message.length + UInt64(leased.turn.context.count) + conversation.state.length
         guard bytes <= room, conversation.uncommittedTurns(before: UInt64(leased.turn.number)).isEmpty else {
             return nil
         }
@@ -77,6 +77,7 @@ extension WorkRoutes {
             json.field("sender", leased.turn.sender)
             json.field("message", raw: message)
             if !leased.turn.files.isEmpty { json.field("files", raw: leased.turn.files.json.written()) }
+            if !leased.turn.context.isEmpty { json.field("context", raw: [UInt8](leased.turn.context)) }
             json.field("state", raw: value.isEmpty ? nil : value)
             json.field("history_length", leased.conversation.historyLength)
             if leased.state.machineVersion >= ClusterState.directoriesSince {
@@ -150,32 +151,16 @@ extension WorkRoutes {
         let text = Array(call.body[field.range])
         let body = try JSONNode.body(text, limits, opaque: ["state", "append"]).node
         var fields = try body.fields(["state", "append", "replace", "directory"], at: "conversation")
-        var change = ConversationChange()
+        var change = try ConversationChange(
+            state: body["state"], items: body["append"], named: "conversation.append", in: text,
+            remedy: "; \(LeasedStep.largeDataRemedy)")
         change.replacesHistory = fields.flag("replace") ?? false
         try fields.check(within: "conversation")
         if let packs = body["directory"] {
             try cluster.state.require(version: ClusterState.directoriesSince, for: "directory")
             change.directory = try DirectorySnapshot(packs: packs, at: "conversation.directory")
         }
-        if let state = body["state"] {
-            try Self.limit("the bytes of a conversation's state", state.range.count, to: ConversationLimits.stateBytes)
-            change.state = Payload(bytes: text[state.range])
-        }
-        guard let append = body["append"] else { return change }
-        guard case .array = append.value else {
-            throw .invalid("conversation.append", "must be an array, not \(append.typeName)")
-        }
-        let items = RawJSON.elements(of: text[append.range])
-        let bytes = items.reduce(Int(change.state.length)) { $0 + $1.count }
-        try Self.limit("the history items of a turn", items.count, to: UInt64(ConversationLimits.itemsPerChange))
-        try Self.limit("the bytes of a turn's state and history items", bytes, to: ConversationLimits.changeBytes)
-        change.items = items.map { Payload(bytes: $0) }
         return change
-    }
-
-    private static func limit(_ subject: String, _ count: Int, to limit: UInt64) throws(Problem) {
-        guard count > limit else { return }
-        throw Problem(.tooLarge, "the limit for \(subject) is \(limit), not \(count); \(LeasedStep.largeDataRemedy)")
     }
 }
 

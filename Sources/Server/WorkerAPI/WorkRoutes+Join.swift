@@ -30,18 +30,19 @@ extension WorkRoutes {
         guard row.details.contentCode != .error, !row.isModelResponse else {
             throw .invalid("name", "is taken by a checkpoint that is not a join")
         }
-        var value: [UInt8]?
-        if row.details.contentCode == .pending {
-            try requireLeader()
-        } else if row.details.hasFile {
-            value = try await Problem.offLoop { try await values.checkpoint(row.details.file, of: step.key) }
-        } else {
-            value = try await cluster.state.bytes(of: row.value)
-        }
+        let isPending = row.details.contentCode == .pending
+        if isPending { try requireLeader() }
+        let value = isPending ? nil : try await value(of: row, step)
         return .json { json in
             json.field("ready", value != nil)
             json.field("value", raw: value)
         }
+    }
+
+    /// The value of a checkpoint, wherever it is stored.
+    func value(of row: CheckpointRecord, _ step: LeasedStep) async throws(Problem) -> [UInt8] {
+        guard row.details.hasFile else { return try await cluster.state.bytes(of: row.value) }
+        return try await Problem.offLoop { try await values.checkpoint(row.details.file, of: step.key) }
     }
 
     /// Stores nothing if a user has run a child again since the wait became ready.

@@ -31,6 +31,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     let checkpoints: Counter
     let children: ChildSubmission
     let spawned: Counter
+    let takenMessages: Counter
     let handedSteps: Counter
     let divergences: DivergenceCounter
     let records: RecordReader
@@ -48,6 +49,8 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         self.children = children
         spawned = context.registry.counter(
             "amas_worker_children_total", help: "Child tasks that workers started through this node.")
+        takenMessages = context.registry.counter(
+            "amas_conversation_messages_taken_total", help: "Steering messages that turns took through this node.")
         handedSteps = context.registry.counter(
             "amas_worker_hand_offs_total", help: "Steps that claims on this node got without a log entry of their own.")
         divergences = DivergenceCounter(context.registry)
@@ -128,7 +131,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 [.init(200, "The value has the child's task_id.", schema: "Checkpoint"), stale], spawn),
             route(
                 "send", "send_to_conversation",
-                "Send a message to the conversation that the task descends from, and store the turn's ID as a checkpoint.",
+                "Send a message to the task's own or another conversation, and store the turn's ID as a checkpoint.",
                 body: "WorkSend", [.init(200, "The value has the turn's task_id.", schema: "Checkpoint"), stale],
                 sendToConversation),
             route(
@@ -148,6 +151,16 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             route(
                 "conversation", "read_turn", "Get the message and the conversation's state for a leased turn.",
                 body: "WorkLease", [.init(200, "The turn.", schema: "LeasedTurn"), stale], readConversation),
+            route(
+                "new_messages", "take_messages", "Take the messages that steer a turn, and store them as a checkpoint.",
+                body: "WorkNewMessages",
+                [.init(200, "The value lists the messages.", schema: "Checkpoint"), stale, lost],
+                takeMessages),
+            route(
+                "conversation_state", "read_conversation_state",
+                "Get the state of a conversation that the task may use.",
+                body: "WorkConversationName", [.init(200, "The state.", schema: "ConversationState"), stale],
+                readConversationState),
             route(
                 "history", "read_turn_history", "Get a part of the conversation's history for a leased turn.",
                 body: "WorkHistory", [.init(200, "The items.", schema: "WorkHistoryPage"), stale], readHistory),

@@ -7,13 +7,13 @@ public enum StorageSchema {
     /// In order. One that was released never changes: what differs comes with a new number.
     public static let migrations = [
         projection, tasks, archive, history, notifications, learning, files, integrations, deletion, rollups, directory,
-        graph, throughput, journal, objects, teams, usage, streams, versions, receipts, attachments,
+        graph, throughput, journal, objects, teams, usage, streams, versions, receipts, attachments, customers,
     ]
 
     /// How many of them a cluster of this machine version has: until it has risen, a node of the version before may have to go
     /// on with the database.
     static func count(machineVersion: UInt32) -> Int {
-        if machineVersion >= ClusterState.filesSince { return 21 }
+        if machineVersion >= ClusterState.chatsSince { return 22 }
         if machineVersion >= ClusterState.workerVersionsSince { return 20 }
         if machineVersion >= ClusterState.journalSince { return 18 }
         if machineVersion >= ClusterState.workersSince { return 13 }

@@ -81,6 +81,11 @@ extension ClusterState {
         {
             return "spec.child_task_types"
         }
+        if spec.conversationAgents.count > limits.childTaskTypes
+            || !spec.conversationAgents.allSatisfy({ isName($0, limits.identifierBytes) })
+        {
+            return "spec.conversation_agents"
+        }
         if spec.cancelGraceSeconds > limits.cancelGraceSeconds { return "spec.cancel_grace_seconds" }
         if spec.isConversation, spec.queue.isEmpty { return "spec.conversation" }
         if spec.idleSeconds > ConversationLimits.idleSeconds { return "spec.idle_seconds" }

@@ -90,7 +90,9 @@ extension ClusterState {
         guard command.hasAct else { return execute(command) }
         if let field = problem(with: command.act) { return .rejected(.invalid(field: field)) }
         let outcome = execute(command)
-        if isCreated { audit(command.act, outcome) }
+        var act = command.act
+        if let resource = keyedResource(of: command.body) { act.resource = resource }
+        if isCreated { audit(act, outcome) }
         return outcome
     }
 
@@ -155,6 +157,10 @@ extension ClusterState {
         case .conversationTokensEnded(let command): return apply(command)
         case .taskDeleted(let command): return apply(command)
         case .conversationDeleted(let command): return apply(command)
+        case .conversationChanged(let command): return apply(command)
+        case .digestKeyCreated(let command): return apply(command)
+        case .customerErasureStarted(let command): return apply(command)
+        case .customerErasureReported(let command): return apply(command)
         case .retentionAdvanced(let command): return apply(command)
         case .tasksExpired(let command): return apply(command)
         case .tasksErased(let command): return apply(command)

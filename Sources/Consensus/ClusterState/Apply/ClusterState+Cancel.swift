@@ -27,6 +27,7 @@ extension ClusterState {
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
         if record.status == .completed || record.status == .failed { cancelDescendants(of: key) }
         if !isDone {
+            cancelMessages(of: key, by: command.requestedBy)
             record.cancelledBy = command.requestedBy
             record.cancelReason = command.reason
             cancel(&record, at: key)

@@ -18,6 +18,9 @@ extension ClusterState {
             let isPending = command.details.contentCode == .pending
             let known = tables.checkpoints[place]
             if let known, !command.details.replaces(known) { return .done(count: 0) }
+            guard command.takenMessages.isEmpty || mayTake(messages: command.takenMessages, by: key) else {
+                return .rejected(.stale)
+            }
             // Values can go to the file store, so they leave an eighth of the room to errors and approval requests.
             if command.hasDetails, command.details.contentCode == .value, !command.value.isEmpty,
                 command.value.length.addingSaturated(record.checkpointBytes) > limits.checkpointBytesPerTask / 8 * 7
@@ -56,6 +59,7 @@ extension ClusterState {
                 forgiveDeaths(&record)
             }
             putTask(record, at: key)
+            if !command.takenMessages.isEmpty { take(messages: command.takenMessages, by: key) }
             if !command.cancelledChild.isEmpty { cancel(child: command.cancelledChild, of: key) }
             return .done(count: 1)
         }

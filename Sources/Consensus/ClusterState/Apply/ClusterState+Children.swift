@@ -23,8 +23,7 @@ extension ClusterState {
         spec.assignee = parent.assignee
         spec.lineage.ancestors = [place.task.id] + record.lineage.ancestors
         spec.lineage.attached = command.child.isDetached ? 0 : record.lineage.attached + 1
-        spec.lineage.clearConversation()
-        if let address = conversationAddress(of: place.task, record) { spec.lineage.conversation = address }
+        inheritOwnership(in: &spec, target: command.targetCode, from: place.task, record, parent)
         if machineVersion >= Self.derivedChildKeysSince {
             let call = "\(record.idempotencyKey(of: place.task)).\(place.step)/\(command.name)"
             spec.lineage.callDigest = Data(SHA256.hash(Array(call.utf8)).bytes.prefix(Lineage.callDigestBytes))
@@ -36,7 +35,7 @@ extension ClusterState {
             spec.budgetMicroUsd = inherited
         }
         if let rejection = rejection(ofChild: child, spec, parent: record) { return .rejected(rejection) }
-        if command.hasTurn || spec.isTurn, let rejection = rejection(ofReport: command.turn, spec, from: parent) {
+        if let rejection = erasureRejection(of: parent) ?? turnRejection(of: command, spec, from: place.task, parent) {
             return .rejected(rejection)
         }
 

@@ -9,19 +9,27 @@ extension ClusterState {
         guard command.requestedBy.utf8.count <= limits.principalBytes else {
             return .rejected(.invalid(field: "requested_by"))
         }
-        if let task = tables.tasks[key], !task.status.isTerminal || hasUnfinishedDescendants(key) {
+        if let task = tables.tasks[key], !task.status.isTerminal || ownsUnfinishedTasks(key) {
             return .rejected(.wrongState(task.status))
         }
         guard makeRoomForDeletion() else {
             return .rejected(.overloaded(retryAfterSeconds: limits.overloadRetrySeconds))
         }
-        if removeTask(key) != nil { entry.changedTasks.append(key) }
-        recordDeletion(of: key, by: command.requestedBy)
+        delete(key, by: command.requestedBy)
         return .done(count: 1)
+    }
+
+    /// Deletes a finished task. Call it after `makeRoomForDeletion`.
+    mutating func delete(_ key: TaskKey, by actor: String, isErasure: Bool = false) {
+        // The turns that it has sent go on, and still spend its budget.
+        if hasUnfinishedDescendants(key) { keepBudget(of: key) }
+        if removeTask(key) != nil { entry.changedTasks.append(key) }
+        recordDeletion(of: key, by: actor, isErasure: isErasure)
     }
 
     /// Call it after `makeRoomForDeletion`, for a task that has left the state.
     mutating func recordDeletion(of key: TaskKey, by actor: String, isErasure: Bool = false) {
+        noteErasure(hasEvents: !actor.isEmpty)
         var record = DeletionRecord()
         record.isErasure = isErasure
         if isErasure { record.cachedVersion = archiveVersion(of: key) ?? 0 }

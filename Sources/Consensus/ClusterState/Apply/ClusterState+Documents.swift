@@ -60,6 +60,7 @@ extension ClusterState {
             else { return .invalid(field: "tasks") }
             if isTaken(key) || isEarlier(key.id) { return .alreadyExists }
             if let rejection = task.spec.rejection(limits, version: machineVersion) { return rejection }
+            if let rejection = erasureRejection(of: task.spec) { return rejection }
             if task.hasTurn || task.spec.isTurn {
                 // The limits of a conversation are checked for one new turn.
                 guard tasks.count == 1 else { return .invalid(field: "tasks") }
@@ -76,6 +77,7 @@ extension ClusterState {
         return isIdentifier(change.collection) && !change.id.isEmpty && record.tags.count <= limits.documentTags
             && (record.tags + [change.id, record.queue]).allSatisfy { $0.utf8.count <= limits.documentNameBytes }
             && record.body.count + record.taskEvent.count <= limits.documentBytes && record.automation.isBounded(limits)
+            && record.taskIds.count <= DocumentName.tasksPerEvent && record.taskIds.allSatisfy(Self.isChildID)
             && change.lifetimeMilliseconds <= limits.credentialMilliseconds
     }
 
@@ -120,7 +122,10 @@ extension ClusterState {
     /// A new generation may have lost the record of what was sent, so nothing is sent until an operator resumes.
     mutating func pauseAutomation() {
         guard machineVersion >= Self.documentsSince else { return }
-        let passive = [DocumentName.writeReport, DocumentName.comparison, DocumentName.orphanedScorer]
+        let passive = [
+            DocumentName.writeReport, DocumentName.comparison, DocumentName.orphanedScorer, DocumentName.erasure,
+            DocumentName.erasureReport,
+        ]
         let document = tables.documents.rows.first { !passive.contains($0.key.documentName?.collection ?? "") }
         var tenant = document?.key.tenantAndName?.tenant
         for (key, row) in tables.tasks.rows where tenant == nil && !row.record.status.isTerminal {

@@ -156,11 +156,17 @@ extension ClusterState {
         let settings = settings
         while UInt64(tables.events.count) > settings.eventWindowCount || indexes.eventBytes > settings.eventWindowBytes
         {
-            guard entry.forgottenLeft > 0, let oldest = tables.events.firstKey else { return }
-            entry.forgottenLeft -= 1
-            indexes.eventRemoved(byteCount: tables.events.removeFirst(&entry.changes))
-            precondition(position.windowFloor < oldest || position.windowFloor == .zero, "the window moves forward")
-            position.windowFloor = oldest
+            guard removeOldestEvent() else { return }
         }
+    }
+
+    /// False if there is none, or if this entry may remove no more rows.
+    mutating func removeOldestEvent() -> Bool {
+        guard entry.forgottenLeft > 0, let oldest = tables.events.firstKey else { return false }
+        entry.forgottenLeft -= 1
+        indexes.eventRemoved(byteCount: tables.events.removeFirst(&entry.changes))
+        precondition(position.windowFloor < oldest || position.windowFloor == .zero, "the window moves forward")
+        position.windowFloor = oldest
+        return true
     }
 }

@@ -36,6 +36,7 @@ extension ClusterState {
         if command.hasResumption, let rejection = rejection(of: command.resumption, key, record, spec, isLive: isLive) {
             return .rejected(rejection)
         }
+        if let rejection = erasureRejection(of: spec) { return .rejected(rejection) }
         if let rejection = turnRejection(of: command, key, spec) { return .rejected(rejection) }
         let dependencies = examineDependencies(of: spec, tenant: key.tenant, evidence: command.evidence)
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }

@@ -199,6 +199,7 @@ extension ClusterState {
             if record.isOnNode { announceRelease(of: key, record) }
             if commitsTurn { commitTurn(of: key, command.conversation, by: version) }
             finish(key, &record, spec, report.finish)
+            if commitsTurn { completeMessages(takenBy: key) }
         } else {
             continuePlan(key, &record, spec)
             putTask(record, at: key)

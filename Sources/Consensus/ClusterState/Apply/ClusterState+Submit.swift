@@ -13,6 +13,7 @@ extension ClusterState {
         }
         if isTaken(key) { return .rejected(.alreadyExists) }
         if let rejection = command.spec.rejection(limits, version: machineVersion) { return .rejected(rejection) }
+        if let rejection = erasureRejection(of: command.spec) { return .rejected(rejection) }
         guard isBounded(command.evidence) else { return .rejected(.invalid(field: "evidence")) }
         if command.hasTurn || command.spec.isTurn, let rejection = rejection(of: command.turn, command.spec) {
             return .rejected(rejection)

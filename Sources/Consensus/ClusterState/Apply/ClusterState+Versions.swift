@@ -155,6 +155,8 @@ extension ClusterState {
     public static let filesSince: UInt32 = 14
     /// A checkpoint and a turn can commit a snapshot of the agent's directory.
     public static let directoriesSince: UInt32 = 14
+    /// Work has customers that can be erased, and a conversation can be steered, repaired and used by another agent.
+    public static let chatsSince: UInt32 = 14
 
     // MARK: Active features
 
@@ -163,6 +165,7 @@ extension ClusterState {
     public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
     public var keepsUsage: Bool { machineVersion >= Self.usageSince }
     public var supportsConversations: Bool { machineVersion >= Self.conversationsSince }
+    public var supportsChats: Bool { machineVersion >= Self.chatsSince }
     public var supportsVerdicts: Bool { machineVersion >= Self.verdictsSince }
     public var supportsOnceCheckpoints: Bool { machineVersion >= Self.onceCheckpointsSince }
     public var supportsRewrites: Bool { machineVersion >= Self.rewritesSince }

@@ -20,6 +20,7 @@ extension ClusterState {
         }
         guard isCreated else { return }
         continueConversations()
+        eraseDueEvents()
         evictUnderPressure()
         sendToWorkers()
         assignQueued()

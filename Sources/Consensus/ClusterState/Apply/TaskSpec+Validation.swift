@@ -16,6 +16,7 @@ extension TaskSpec {
         if priority > 10 { return .invalid(field: "priority") }
         if !TaskTags.areValid(tags) { return .invalid(field: "tags") }
         if !FileReference.areValid(files) { return .invalid(field: "files") }
+        if hasCustomer, !customer.isValid(limits) { return .invalid(field: "customer") }
         if over(createdBy, limits.principalBytes) { return .invalid(field: "created_by") }
         if over(assignee, limits.principalBytes) { return .invalid(field: "assignee") }
         if over(team, limits.identifierBytes) { return .invalid(field: "team") }
@@ -32,6 +33,7 @@ extension TaskSpec {
             return .invalid(field: "concurrency_key")
         }
         if steps.contains(where: { over($0.queue, limits.identifierBytes) }) { return .invalid(field: "steps.queue") }
+        if lineage.hasOwners, version < ClusterState.chatsSince { return .invalid(field: "lineage") }
         let lineageSince =
             lineage.callDigest.isEmpty ? ClusterState.suspensionsSince : ClusterState.derivedChildKeysSince
         if hasLineage, version < lineageSince || !lineage.isValid(limits) {

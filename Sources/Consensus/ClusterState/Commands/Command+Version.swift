@@ -45,7 +45,9 @@ extension Command.OneOf_Body {
         case .backtestScored, .backtestEnded: Version.backtestsSince
         case .commandsBatched: Version.batchesSince
         case .historiesFolded, .historiesUnfolded: Version.foldingSince
-        case .conversationDeleted, .conversationArchiveOpened, .conversationsStored, .conversationLoaded,
+        case .conversationChanged, .digestKeyCreated, .customerErasureStarted, .customerErasureReported:
+            Version.chatsSince
+        case .conversationArchiveOpened, .conversationsStored, .conversationLoaded,
             .conversationLossAccepted, .tasksErased, .conversationTokensEnded:
             Version.conversationsSince
 
@@ -66,7 +68,12 @@ extension Command.OneOf_Body {
                 needs(Version.foldingSince, if: command.settings.hasHistoryFields))
 
         case .conversationTokenCreated(let command):
-            command.spec.limits.fileMegabytes > 0 ? Version.filesSince : Version.conversationsSince
+            max(
+                Version.conversationsSince,
+                needs(Version.filesSince, if: command.spec.limits.fileMegabytes > 0),
+                needs(Version.chatsSince, if: !command.spec.customer.isEmpty || command.spec.maySteer))
+        case .conversationDeleted(let command):
+            max(Version.conversationsSince, needs(Version.chatsSince, if: !command.customer.isEmpty))
         case .submitTask(let command):
             max(
                 command.spec.requiredVersion,
@@ -77,11 +84,16 @@ extension Command.OneOf_Body {
         case .childSpawned(let command):
             max(
                 Version.suspensionsSince, command.spec.requiredVersion,
+                needs(Version.chatsSince, if: command.targetCode != .origin),
                 needs(command.turn.requiredVersion, if: command.hasTurn))
         case .documentsChanged(let command):
-            command.tasks.reduce(max(Version.documentsSince, needs(Version.journalSince, if: command.hasMessage))) {
-                max($0, $1.spec.requiredVersion, needs($1.turn.requiredVersion, if: $1.hasTurn))
-            }
+            max(
+                Version.documentsSince,
+                needs(Version.journalSince, if: command.hasMessage),
+                needs(Version.chatsSince, if: command.changes.contains { !$0.record.taskIds.isEmpty }),
+                command.tasks.reduce(1) {
+                    max($0, $1.spec.requiredVersion, needs($1.turn.requiredVersion, if: $1.hasTurn))
+                })
         case .stepCompleted(let command):
             max(
                 needs(Version.waitingSince, if: command.outcomeCode == .retry || command.retryMilliseconds > 0),
@@ -153,6 +165,7 @@ extension Command.OneOf_Body {
                 needs(Version.journalSince, if: command.hasDetails),
                 needs(Version.onceCheckpointsSince, if: command.details.onceCode != .unspecified),
                 needs(Version.directoriesSince, if: command.details.hasDirectory),
+                needs(Version.chatsSince, if: !command.takenMessages.isEmpty),
                 needs(Version.agentControlSince, if: !command.cancelledChild.isEmpty))
         case .approvalRequested(let command):
             max(
@@ -209,7 +222,13 @@ extension JobsClaimed {
 }
 
 extension TurnRequest {
-    fileprivate var requiredVersion: UInt32 { files.isEmpty ? Version.conversationsSince : Version.filesSince }
+    fileprivate var requiredVersion: UInt32 {
+        max(
+            Version.conversationsSince,
+            needs(Version.filesSince, if: !files.isEmpty),
+            needs(Version.chatsSince, if: ifBusyCode == .steer || !context.isEmpty),
+            needs(Version.chatsSince, if: !retries.isEmpty || !sender.isEmpty))
+    }
 }
 
 extension TaskSpec {
@@ -222,6 +241,7 @@ extension TaskSpec {
             needs(Version.teamsSince, if: !team.isEmpty || !apiKey.isEmpty || separatesConcurrency),
             needs(Version.tagsSince, if: !tags.isEmpty),
             needs(Version.filesSince, if: !files.isEmpty),
+            needs(Version.chatsSince, if: hasCustomer || lineage.hasOwners),
             needs(Version.agentControlSince, if: cancelsAtDeadline),
             needs(Version.conversationsSince, if: isTurn))
     }
@@ -239,6 +259,7 @@ extension AgentSpec {
             needs(Version.workersSince, if: hasWorkerFields),
             needs(Version.journalSince, if: hasDurabilityFields),
             needs(Version.teamsSince, if: !team.isEmpty || isShared),
+            needs(Version.chatsSince, if: !conversationAgents.isEmpty),
             needs(Version.backtestsSince, if: recordDays > 0),
             needs(Version.verdictsSince, if: isPromptDefault || isModelDefault),
             needs(Version.conversationsSince, if: isConversation || idleSeconds > 0))

@@ -10,6 +10,7 @@ extension ClusterState {
         guard let token = tables.conversationTokens[NumberKey(id)], !token.hasEnded,
             token.dueAt > position.now.microseconds, Revision(rawValue: id).generation == revision.generation
         else { return nil }
+        if let customer = token.spec.ownedCustomer, isErasing(customer, tenant: token.tenant) { return nil }
         return token
     }
 
@@ -37,6 +38,13 @@ extension ClusterState {
         token.spec = command.spec
         token.dueAt = position.now.adding(milliseconds: UInt64(command.seconds) * 1_000).microseconds
         guard !token.hasEnded, token.isValid(limits) else { return .rejected(.invalid(field: "token")) }
+        if let customer = token.spec.ownedCustomer {
+            guard !isErasing(customer, tenant: token.tenant) else { return .rejected(.conversation(.customerErasing)) }
+            let label = conversation(named: token.spec.name, tenant: token.tenant)?.customer ?? ""
+            guard label.isEmpty || Bytes.equal(label, customer.label) else {
+                return .rejected(.conversation(.otherCustomer))
+            }
+        }
         // As in admission, a creator may hold no more than is still free once 80 % of the table is used.
         let limit = ConversationTokenLimits.tokens
         let owned = indexes.conversationTokens.countByCreator[token.creatorKey] ?? 0
@@ -73,6 +81,7 @@ extension ClusterState {
             return indexes.conversationTokens.tokenChanged(from: token, to: nil)
         }
         token.spec.clearName()
+        token.spec.customer = ""
         token.dueAt = position.now.adding(milliseconds: ConversationTokenLimits.recheckMilliseconds).microseconds
         putToken(token)
     }
@@ -102,6 +111,7 @@ extension ClusterState {
         else { return .conversation(.tokenEnded) }
         // The running turn may be the owner's.
         guard request.ifBusyCode != .interrupt else { return .invalid(field: "if_busy") }
+        guard request.ifBusyCode != .steer || token.spec.maySteer else { return .conversation(.tokenCannotSteer) }
         guard request.message.length <= token.spec.limits.messageBytes else { return .invalid(field: "value") }
         return refusal(ofMessageFrom: token, at: position.now).map { .conversation($0) }
     }

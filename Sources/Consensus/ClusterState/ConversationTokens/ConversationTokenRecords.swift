@@ -32,7 +32,7 @@ extension ConversationTokenRecord {
         (hasEnded || spec.name.isValid(limits)) && spec.limits.isValid && spec.secretDigest.count == Self.digestBytes
             && (1...limits.principalBytes).contains(spec.createdBy.utf8.count)
             && spec.credential.utf8.count <= limits.credentialIDBytes
-            && tenant.utf8.count <= TaskKey.maximumTenantBytes
+            && spec.ownedCustomer?.isValid(limits) != false && tenant.utf8.count <= TaskKey.maximumTenantBytes
     }
 
     /// What `rateEmptyAt` is after one more message.

@@ -15,6 +15,10 @@ extension ClusterState {
         let actor = command.requestedBy
         guard actor.utf8.count <= limits.principalBytes else { return .rejected(.invalid(field: "requested_by")) }
         if let conversation = conversation(named: command.name, tenant: entry.tenant) {
+            guard
+                command.customer.isEmpty || conversation.isPlaceholder
+                    || Bytes.equal(command.customer, conversation.customer)
+            else { return .rejected(.stale) }
             beginErasure(of: conversation, by: actor)
         } else if mayBeArchived(command.name, tenant: entry.tenant) {
             endConversation(named: command.name, tenant: entry.tenant, before: currentRevision.rawValue, by: actor)
@@ -41,6 +45,7 @@ extension ClusterState {
         named name: ConversationName, tenant: String, before incarnation: UInt64, by actor: String
     ) {
         endTokens(of: name, tenant: tenant)
+        noteErasure()
         var tombstone = ConversationTombstone()
         tombstone.incarnation = incarnation
         tombstone.isDeleted = true
@@ -93,7 +98,10 @@ extension ClusterState {
 
     /// Deletes the task of one turn. A task that cannot be deleted yet is left for the next pass.
     mutating func eraseNextTurn(of conversation: ConversationRecord) {
-        guard conversation.rowBytes > 0 else { return removeConversation(conversation.incarnation) }
+        guard conversation.rowBytes > 0 else {
+            noteErasure()
+            return removeConversation(conversation.incarnation)
+        }
         var conversation = conversation
         if let turn = firstTurn(of: conversation, from: conversation.erasure.nextTurn), let key = turn.task {
             guard erase(key, by: conversation.erasure.requestedBy) == .blocked else { return }
@@ -117,21 +125,20 @@ extension ClusterState {
             abortErased(open, by: actor)
         }
         while true {
-            let next = indexes.waits.finishedDescendants.tasks(under: key).first { _ in true } ?? key
+            let next = firstOwnedTask(of: key, in: indexes.waits.finishedDescendants) ?? key
             if next == key, deletion(key)?.isErasure == true { return .done }
             guard takeRowRemoval(weight: weight) else { return .interrupted }
-            guard unfinishedDependent(of: next) == nil, !hasUnfinishedDescendants(next), makeRoomForDeletion() else {
+            guard unfinishedDependent(of: next) == nil, !ownsUnfinishedTasks(next), makeRoomForDeletion() else {
                 return .blocked
             }
-            if removeTask(next) != nil { entry.changedTasks.append(next) }
-            recordDeletion(of: next, by: actor, isErasure: true)
+            delete(next, by: actor, isErasure: true)
         }
     }
 
     /// The task itself, or else one of its descendants.
     private func firstUnfinishedTask(under key: TaskKey) -> TaskKey? {
         if tables.tasks[key]?.status.isTerminal == false { return key }
-        return indexes.waits.descendants.tasks(under: key).first { _ in true }
+        return firstOwnedTask(of: key, in: indexes.waits.descendants)
     }
 
     /// Cancels a task without a grace period, because its conversation or its turn is gone.

@@ -84,6 +84,7 @@ extension ClusterState {
         let isFree = copy.incarnation == waiting.incarnation || tables.conversations[NumberKey(copy.incarnation)] == nil
         guard copy.incarnation > 0, isFree, head.hasValidHistory, head.historyEnd < 1 << 61,
             head.state.problem(limit: ConversationLimits.stateBytes) == nil, head.openTurnCount <= UInt16.max,
+            head.customer.isEmpty || Customer.isValid(label: head.customer),
             head.lastTurn <= UInt32.max - waiting.lastTurn, numbers.allSatisfy({ $0 <= head.lastTurn })
         else { return false }
         let tail: UInt64 = head.historyEnd - (head.gaps.items.last?.end ?? head.historyStart)
@@ -95,7 +96,7 @@ extension ClusterState {
 
     private func isValid(_ turn: TurnRecord) -> Bool {
         turn.message.problem(limit: ConversationLimits.messageBytes) == nil
-            && !turn.hasFolded && turn.packUser.isEmpty
+            && turn.context.count <= ConversationLimits.contextBytes && !turn.hasFolded && turn.packUser.isEmpty
             && turn.checkpoints.count <= ConversationLimits.checkpointsPerTurn
             && turn.checkpoints.allSatisfy { $0.value.problem(limit: ConversationLimits.checkpointBytesPerTurn) == nil }
     }
@@ -146,10 +147,13 @@ extension ClusterState {
         if isLost(conversation) { failAsLost(conversation.runningTurn, of: conversation) }
     }
 
-    /// A placeholder cannot tell that a message is repeated, or that a report is for an earlier incarnation.
+    /// A placeholder cannot tell that a message is repeated or for another customer, or that a report is for an earlier
+    /// incarnation.
     private mutating func dropRefusedTurns(
         of waiting: ConversationRecord, given found: ConversationRecord?, _ copy: ArchivedConversation
     ) {
+        // Nil while the conversation does not exist.
+        var customer = found?.lastTurn ?? 0 > 0 ? found?.customer : nil
         for turn in Array(residentTurns(of: waiting, from: UInt64(waiting.load.restoredTurns) + 1)) {
             guard let task = turn.task else { continue }
             if found?.turn(ofMessage: turn.messageKey) != nil {
@@ -158,6 +162,13 @@ extension ClusterState {
             } else if turn.reportsTo != 0, found == nil || turn.reportsTo < copy.incarnation {
                 abortErased(task, by: "")
                 removeTurn(of: task)
+            } else if let spec = tables.specs[task] {
+                if let customer, !spec.fits(customer: customer) {
+                    abortErased(task, by: "", reason: ConversationRefusal.otherCustomer.explanation)
+                    removeTurn(of: task)
+                } else if customer?.isEmpty != false {
+                    customer = spec.customer.label
+                }
             }
         }
     }
@@ -173,6 +184,7 @@ extension ClusterState {
             } else if !open.contains(former) {
                 continue
             }
+            if let task = turn.task { shareCustomer(between: task, and: &conversation) }
             if former == old.runningTurn {
                 conversation.runningTurn = turn.number
                 conversation.lastStartedTurn = turn.number

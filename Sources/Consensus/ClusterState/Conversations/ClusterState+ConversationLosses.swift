@@ -240,6 +240,8 @@ extension ConversationRecord {
         historyStart = head.historyStart
         lastReplacingTask = head.lastReplacingTask
         stateVersion = head.stateVersion
+        customer = head.customer
+        endsWithFailure = head.endsWithFailure
         if head.hasDirectory { directory = head.directory }
         historyEnd = head.historyEnd
         expiresAt = head.expiresAt

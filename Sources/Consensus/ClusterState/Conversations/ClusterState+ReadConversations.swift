@@ -1,5 +1,10 @@
 import SwiftProtobuf
 
+public enum ConversationStatus: String, Sendable, CaseIterable {
+    case idle, running, failed
+    case waitingApproval = "waiting_approval"
+}
+
 extension ClusterState {
     public var conversationCount: Int { indexes.conversations.names.count }
     public var queuedTurnCount: Int { indexes.conversations.queuedTurns }
@@ -13,18 +18,30 @@ extension ClusterState {
         return tables.conversations[NumberKey(incarnation)]
     }
 
-    /// The most recently active first. It may walk over all conversations in the state.
+    /// The most recently active first. Without a search, it may walk over all conversations in the state.
     public func conversations(
-        tenant: String, from start: ConversationPosition?, limit: Int, where includes: (ConversationName) -> Bool
+        tenant: String, matching search: ConversationSearch? = nil, from start: ConversationPosition?, limit: Int,
+        where includes: (ConversationRecord) -> Bool
     ) -> [ConversationRecord] {
         guard let start = start ?? indexes.conversations.activity.first else { return [] }
+        if let search {
+            let found = indexes.conversations.incarnations(matching: search, tenant: tenant).map(indexedConversation)
+                .filter { !$0.hasErasure && !$0.isPlaceholder && ConversationPosition($0) >= start && includes($0) }
+            return Array(found.sorted { ConversationPosition($0) < ConversationPosition($1) }.prefix(limit))
+        }
         var found: [ConversationRecord] = []
         for place in indexes.conversations.activity.from(start) {
             guard found.count < limit else { break }
             guard let record = tables.conversations[NumberKey(place.incarnation)] else { continue }
-            if !record.isPlaceholder, Bytes.equal(record.tenant, tenant), includes(record.name) { found.append(record) }
+            if !record.isPlaceholder, Bytes.equal(record.tenant, tenant), includes(record) { found.append(record) }
         }
         return found
+    }
+
+    public func status(of conversation: ConversationRecord) -> ConversationStatus {
+        guard conversation.openTurnCount > 0 else { return conversation.endsWithFailure ? .failed : .idle }
+        let running = turn(conversation.runningTurn, of: conversation)?.task.flatMap { tables.tasks[$0] }
+        return running?.openApprovals.isEmpty == false ? .waitingApproval : .running
     }
 
     public func isTurn(_ task: TaskKey) -> Bool { indexes.conversations.turns.contains(task) }

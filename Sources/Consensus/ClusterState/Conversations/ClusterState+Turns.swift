@@ -12,6 +12,7 @@ extension ClusterState {
             return .invalid(field: "value")
         }
         guard FileReference.areValid(request.files) else { return .invalid(field: "files") }
+        guard request.context.count <= ConversationLimits.contextBytes else { return .invalid(field: "context") }
         guard spec.canBeTurn, Bytes.equal(spec.steps[0].agent, request.name.agent),
             agent(tenant: entry.tenant, id: request.name.agent)?.record.spec.isConversation == true
         else { return .invalid(field: "agent") }
@@ -27,6 +28,9 @@ extension ClusterState {
             if known.hasTentative, known.lastTurn - known.tentative.lastTurn >= ConversationLimits.turnsBeforeLoad {
                 return .conversation(.stateLost)
             }
+        }
+        if let rejection = retryRejection(of: request) ?? customerRejection(ofTurn: spec, in: request.name) {
+            return rejection
         }
         return hasConversationRoom(for: request) ? nil : .conversation(.full)
     }
@@ -49,11 +53,15 @@ extension ClusterState {
         turn.reportsTo = tables.tasks[task]?.lineage.conversation.incarnation ?? 0
         turn.tenant = task.tenant
         turn.taskID = task.id
-        turn.sender = sender
+        turn.sender = request.retries.isEmpty ? sender : request.sender
+        turn.retries = request.retries
+        turn.context = request.context
         turn.isPublic = request.isPublic || request.token != 0
         turn.message = keep(request.message)
         turn.files = request.files
         turn.createdWall = entry.wallTime
+        if request.ifBusyCode == .steer { offer(&turn, in: conversation) }
+        if !conversation.isPlaceholder { shareCustomer(between: task, and: &conversation) }
         enqueue(&turn, in: &conversation)
         // The first turn would be running if it did not have to wait for the load.
         let current = conversation.hasLoad ? conversation.openTurns[0] : conversation.runningTurn
@@ -139,6 +147,7 @@ extension ClusterState {
         guard case (var conversation, var turn)? = self.turn(of: key) else { return }
         turn.statusCode = .unspecified
         turn.endedWall = 0
+        turn.offeredTo = ""
         putTurn(turn, of: &conversation)
         conversation.runningTurn = turn.number
         conversation.lastStartedTurn = turn.number
@@ -149,12 +158,9 @@ extension ClusterState {
     // MARK: Committing
 
     func rejection(of change: ConversationChange, by key: TaskKey, _ report: StepCompleted) -> Rejection? {
-        let limit = ConversationLimits.changeBytes
-        guard isTurn(key), report.outcomeCode == .completed, change.length <= limit,
-            change.items.count <= ConversationLimits.itemsPerChange, change.directory.isValid,
-            change.state.problem(limit: ConversationLimits.stateBytes) == nil,
-            change.items.allSatisfy({ !$0.isEmpty && $0.problem(limit: limit) == nil })
-        else { return .invalid(field: "conversation") }
+        guard isTurn(key), report.outcomeCode == .completed, change.isValid else {
+            return .invalid(field: "conversation")
+        }
         if let known = turn(of: key)?.conversation, awaitsLoad(known) { return .conversation(.notLoaded) }
         return change.length == 0 || mayConversationsGrow ? nil : .conversation(.full)
     }
@@ -162,16 +168,23 @@ extension ClusterState {
     /// The caller completes the task in the same entry.
     mutating func commitTurn(of key: TaskKey, _ change: ConversationChange, by version: String) {
         guard var conversation = turn(of: key)?.conversation else { return }
+        write(change, to: &conversation, by: key.id, version: version)
+        conversation.lastCommittedTurn = conversation.runningTurn
+        putConversation(conversation)
+    }
+
+    /// - Parameter task: empty for the owner.
+    mutating func write(
+        _ change: ConversationChange, to conversation: inout ConversationRecord, by task: String, version: String
+    ) {
         if change.hasState { conversation.state = keep(change.state) }
         if change.hasState, supportsVerdicts { conversation.stateVersion = version }
         if change.hasDirectory { conversation.directory = change.directory }
         if change.replacesHistory {
             conversation.clearHistory()
-            conversation.lastReplacingTask = key.id
+            conversation.lastReplacingTask = task
         }
         for item in change.items { appendHistoryItem(item, to: &conversation) }
-        conversation.lastCommittedTurn = conversation.runningTurn
-        putConversation(conversation)
     }
 
     // MARK: Ending
@@ -187,11 +200,18 @@ extension ClusterState {
         if status == .completed, !hasCommitted, awaitsLoad(conversation) {
             conversation.lostRevision = currentRevision.rawValue
         }
+        if status != .completed { turn.takenBy = "" }
+        if hasCommitted { turn.isOutcomeUnknown = false }
+        if supportsChats, status == .failed || number == conversation.runningTurn {
+            conversation.endsWithFailure = status == .failed
+        }
         if number == conversation.runningTurn {
             conversation.runningTurn = 0
+            if !hasCommitted { releaseMessages(of: key, in: &conversation) }
             // A task that is still being restored has fewer checkpoints than the copy from its earlier failure.
             if !hasCommitted, !record.hasRestore, !conversation.hasErasure {
                 copyCheckpoints(of: key, to: &turn)
+                turn.isOutcomeUnknown = hasUnknownOutcome(key)
                 if turn.unusedPackBytes > 0 { turn.packUser = record.grant.user }
                 if conversation.turnsWithCheckpoints.last != number { conversation.turnsWithCheckpoints.append(number) }
             }

@@ -3,6 +3,8 @@ struct ConversationIndex: Sendable {
     /// The incarnation of each conversation that is not deleted.
     private(set) var names = OrderedMap<BytesKey, UInt64>()
     private(set) var activity = OrderedSet<ConversationPosition>()
+    /// By exact key and by customer. A deleted conversation stays until its rows are gone.
+    private var searches = OrderedSet<SearchEntry>()
     private(set) var due = OrderedSet<Due<NumberKey>>()
     private(set) var turns = OrderedMap<TaskKey, ConversationRowKey>()
     private(set) var bytes: UInt64 = 0
@@ -46,6 +48,10 @@ struct ConversationIndex: Sendable {
             names.updateValue(new.incarnation, forKey: new.name.indexKey(tenant: new.tenant))
             activity.insert(ConversationPosition(new))
         }
+        if old?.name.key != new?.name.key || old?.customer != new?.customer {
+            for entry in old.map(SearchEntry.all) ?? [] { searches.remove(entry) }
+            for entry in new.map(SearchEntry.all) ?? [] { searches.insert(entry) }
+        }
         queuedTurns += new?.queuedTurns.count ?? 0
         queuedTurns -= old?.queuedTurns.count ?? 0
         let added: UInt64 = new?.footprint ?? 0
@@ -54,6 +60,11 @@ struct ConversationIndex: Sendable {
         let owner = record.name.ownerKey(tenant: record.tenant)
         let owned = subtract(removed, from: (ownerBytes[owner] ?? 0) + added)
         if owned == 0 { ownerBytes.removeValue(forKey: owner) } else { ownerBytes.updateValue(owned, forKey: owner) }
+    }
+
+    func incarnations(matching search: ConversationSearch, tenant: String) -> [UInt64] {
+        let start = SearchEntry(search, tenant: tenant, incarnation: 0)
+        return searches.from(start).prefix { $0.term == start.term }.map(\.incarnation)
     }
 
     mutating func turnChanged(_ key: ConversationRowKey, from old: TurnRecord?, to new: TurnRecord?) {
@@ -68,6 +79,35 @@ struct ConversationIndex: Sendable {
         guard bytes != 0 else { return }
         unusedPackBytes += bytes
         unusedPackBytesByUser.add(bytes, to: UserKey(turn.packUser))
+    }
+}
+
+/// What conversations can be found by without walking over all of them.
+public enum ConversationSearch: Sendable {
+    case key(String)
+    case customer(String)
+}
+
+private struct SearchEntry: Comparable, Sendable {
+    let term: BytesKey
+    let incarnation: UInt64
+
+    init(_ search: ConversationSearch, tenant: String, incarnation: UInt64) {
+        switch search {
+        case .key(let key): term = BytesKey([tenant.utf8, "k".utf8, key.utf8])
+        case .customer(let label): term = BytesKey([tenant.utf8, "c".utf8, label.utf8])
+        }
+        self.incarnation = incarnation
+    }
+
+    static func all(of record: ConversationRecord) -> [SearchEntry] {
+        let searches =
+            [.key(record.name.key)] + (record.customer.isEmpty ? [] : [ConversationSearch.customer(record.customer)])
+        return searches.map { SearchEntry($0, tenant: record.tenant, incarnation: record.incarnation) }
+    }
+
+    static func < (left: SearchEntry, right: SearchEntry) -> Bool {
+        (left.term, left.incarnation) < (right.term, right.incarnation)
     }
 }
 

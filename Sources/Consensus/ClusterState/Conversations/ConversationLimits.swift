@@ -2,6 +2,7 @@
 public enum ConversationLimits {
     public static let keyBytes = 256
     public static let messageBytes: UInt64 = 768 << 10
+    public static let contextBytes = 64 << 10
     public static let stateBytes: UInt64 = 64 << 10
     /// The state and the history items of one turn together.
     public static let changeBytes: UInt64 = 768 << 10

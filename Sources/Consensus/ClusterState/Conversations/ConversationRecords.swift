@@ -119,6 +119,13 @@ extension ConversationChange {
     /// The decoded bytes of the state and the items.
     public var length: UInt64 { items.reduce(state.length) { $0.addingSaturated($1.length) } }
 
+    var isValid: Bool {
+        let limit = ConversationLimits.changeBytes
+        return length <= limit && items.count <= ConversationLimits.itemsPerChange && directory.isValid
+            && state.problem(limit: ConversationLimits.stateBytes) == nil
+            && items.allSatisfy { !$0.isEmpty && $0.problem(limit: limit) == nil }
+    }
+
     /// What it adds to a command.
     public var encodedByteCount: Int { CanonicalEncoder.bytes(of: self).count }
 }

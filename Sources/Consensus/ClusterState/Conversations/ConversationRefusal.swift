@@ -17,6 +17,13 @@ public enum ConversationRefusal: UInt64, Sendable {
     case stateLost = 7
     /// It has not been loaded from PostgreSQL.
     case notLoaded = 8
+    case otherCustomer = 30
+    case customerErasing = 31
+    case tokenCannotSteer = 32
+    case notRetriable = 33
+    case unknownOutcome = 34
+    /// An owner's change has an old revision, or meets an unfinished turn.
+    case changed = 35
 
     public var explanation: String {
         switch self {
@@ -39,6 +46,15 @@ public enum ConversationRefusal: UInt64, Sendable {
             "the conversation may have lost turns in a restore or a failover of PostgreSQL; continue from its older "
                 + "state with amas conversations accept-loss, or delete it"
         case .notLoaded: "the conversation is waiting to be loaded from PostgreSQL"
+        case .otherCustomer:
+            "the conversation has another customer; it keeps its first one, and only a shared conversation has none"
+        case .customerErasing: "the customer is being erased; send the request again when that has finished"
+        case .tokenCannotSteer: "the conversation token was created without steer"
+        case .notRetriable: "only a failed or cancelled turn can be retried, and only until a later turn has completed"
+        case .unknownOutcome:
+            "the turn may have had an effect that must not repeat; settle its outcome with amas task resume, or send a "
+                + "new message"
+        case .changed: "the conversation has changed since that revision, or has an unfinished turn; read it again"
         }
     }
 }

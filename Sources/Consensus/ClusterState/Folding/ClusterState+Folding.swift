@@ -95,6 +95,7 @@ extension ClusterState {
         var folded = FoldedTurn()
         folded.checkpoints = UInt32(copy.checkpoints.count)
         folded.omittedCheckpoints = copy.omittedCheckpoints
+        folded.isOutcomeUnknown = hasUnknownOutcome(key)
         guard !copy.checkpoints.isEmpty else { return folded }
         folded.part = bring(Data(CanonicalEncoder.bytes(of: copy)))
         folded.packs = copy.payloadParts.payloadShares

@@ -1085,6 +1085,39 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .conversationDeleted(newValue)}
   }
 
+  /// Customers and repair (since 14)
+  public var conversationChanged: ConversationChanged {
+    get {
+      if case .conversationChanged(let v)? = _storage._body {return v}
+      return ConversationChanged()
+    }
+    set {_uniqueStorage()._body = .conversationChanged(newValue)}
+  }
+
+  public var digestKeyCreated: DigestKeyCreated {
+    get {
+      if case .digestKeyCreated(let v)? = _storage._body {return v}
+      return DigestKeyCreated()
+    }
+    set {_uniqueStorage()._body = .digestKeyCreated(newValue)}
+  }
+
+  public var customerErasureStarted: CustomerErasureStarted {
+    get {
+      if case .customerErasureStarted(let v)? = _storage._body {return v}
+      return CustomerErasureStarted()
+    }
+    set {_uniqueStorage()._body = .customerErasureStarted(newValue)}
+  }
+
+  public var customerErasureReported: CustomerErasureReported {
+    get {
+      if case .customerErasureReported(let v)? = _storage._body {return v}
+      return CustomerErasureReported()
+    }
+    set {_uniqueStorage()._body = .customerErasureReported(newValue)}
+  }
+
   /// Versions of workers (since 13)
   public var queueDeployed: QueueDeployed {
     get {
@@ -1275,6 +1308,11 @@ public nonisolated struct Command: @unchecked Sendable {
     case conversationTokensEnded(ConversationTokensEnded)
     /// Conversations (since 13)
     case conversationDeleted(ConversationDeleted)
+    /// Customers and repair (since 14)
+    case conversationChanged(ConversationChanged)
+    case digestKeyCreated(DigestKeyCreated)
+    case customerErasureStarted(CustomerErasureStarted)
+    case customerErasureReported(CustomerErasureReported)
     /// Versions of workers (since 13)
     case queueDeployed(QueueDeployed)
     case taskMoved(TaskMoved)
@@ -1643,55 +1681,51 @@ public nonisolated struct TaskArchive: Sendable {
   fileprivate var _spec: TaskSpec? = nil
 }
 
-public nonisolated struct SubmitTask: @unchecked Sendable {
+public nonisolated struct SubmitTask: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var taskID: String {
-    get {_storage._taskID}
-    set {_uniqueStorage()._taskID = newValue}
-  }
+  public var taskID: String = String()
 
   public var spec: TaskSpec {
-    get {_storage._spec ?? TaskSpec()}
-    set {_uniqueStorage()._spec = newValue}
+    get {_spec ?? TaskSpec()}
+    set {_spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {_storage._spec != nil}
+  public var hasSpec: Bool {self._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+  public mutating func clearSpec() {self._spec = nil}
 
   public var idempotency: IdempotencyKey {
-    get {_storage._idempotency ?? IdempotencyKey()}
-    set {_uniqueStorage()._idempotency = newValue}
+    get {_idempotency ?? IdempotencyKey()}
+    set {_idempotency = newValue}
   }
   /// Returns true if `idempotency` has been explicitly set.
-  public var hasIdempotency: Bool {_storage._idempotency != nil}
+  public var hasIdempotency: Bool {self._idempotency != nil}
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
-  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
+  public mutating func clearIdempotency() {self._idempotency = nil}
 
   /// About dependencies that have left the state (since 3).
-  public var evidence: [TaskEvidence] {
-    get {_storage._evidence}
-    set {_uniqueStorage()._evidence = newValue}
-  }
+  public var evidence: [TaskEvidence] = []
 
   /// (since 13)
   public var turn: TurnRequest {
-    get {_storage._turn ?? TurnRequest()}
-    set {_uniqueStorage()._turn = newValue}
+    get {_turn ?? TurnRequest()}
+    set {_turn = newValue}
   }
   /// Returns true if `turn` has been explicitly set.
-  public var hasTurn: Bool {_storage._turn != nil}
+  public var hasTurn: Bool {self._turn != nil}
   /// Clears the value of `turn`. Subsequent reads from it will return its default value.
-  public mutating func clearTurn() {_uniqueStorage()._turn = nil}
+  public mutating func clearTurn() {self._turn = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _spec: TaskSpec? = nil
+  fileprivate var _idempotency: IdempotencyKey? = nil
+  fileprivate var _turn: TurnRequest? = nil
 }
 
 /// Runs a task that waits for it, or a terminal one again.
@@ -3285,7 +3319,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{4}'histories_folded\0\u{3}histories_unfolded\0\u{4}'commands_batched\0\u{3}hand_off\0\u{4};backtest_requested\0\u{3}backtest_scored\0\u{3}backtest_ended\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{1}booking\0\u{4}\u{9}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{3}conversation_deleted\0\u{4}\u{7}streams_written\0\u{4}\u{a}model_response_saved\0\u{3}model_response_taken\0\u{4}\u{9}queue_deployed\0\u{3}task_moved\0\u{3}replay_requested\0\u{3}replay_reported\0\u{4}\u{7}conversation_archive_opened\0\u{3}conversations_stored\0\u{3}conversation_loaded\0\u{3}conversation_requested\0\u{3}conversation_loss_accepted\0\u{3}tasks_erased\0\u{4}\u{5}conversation_token_created\0\u{3}conversation_tokens_ended\0\u{4}'histories_folded\0\u{3}histories_unfolded\0\u{4}'commands_batched\0\u{3}hand_off\0\u{4};backtest_requested\0\u{3}backtest_scored\0\u{3}backtest_ended\0\u{4}N\u{1}conversation_changed\0\u{3}digest_key_created\0\u{3}customer_erasure_started\0\u{3}customer_erasure_reported\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -4471,6 +4505,58 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .backtestEnded(v)
           }
         }()
+        case 420: try {
+          var v: ConversationChanged?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .conversationChanged(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .conversationChanged(v)
+          }
+        }()
+        case 421: try {
+          var v: DigestKeyCreated?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .digestKeyCreated(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .digestKeyCreated(v)
+          }
+        }()
+        case 422: try {
+          var v: CustomerErasureStarted?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .customerErasureStarted(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .customerErasureStarted(v)
+          }
+        }()
+        case 423: try {
+          var v: CustomerErasureReported?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .customerErasureReported(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .customerErasureReported(v)
+          }
+        }()
         default: break
         }
       }
@@ -4850,6 +4936,22 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .backtestEnded?: try {
         guard case .backtestEnded(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 342)
+      }()
+      case .conversationChanged?: try {
+        guard case .conversationChanged(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 420)
+      }()
+      case .digestKeyCreated?: try {
+        guard case .digestKeyCreated(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 421)
+      }()
+      case .customerErasureStarted?: try {
+        guard case .customerErasureStarted(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 422)
+      }()
+      case .customerErasureReported?: try {
+        guard case .customerErasureReported(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 423)
       }()
       default: break
       }
@@ -5589,96 +5691,52 @@ nonisolated extension SubmitTask: SwiftProtobuf.Message, SwiftProtobuf._MessageI
   public static let protoMessageName: String = _protobuf_package + ".SubmitTask"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}spec\0\u{1}idempotency\0\u{1}evidence\0\u{2}H\u{2}turn\0")
 
-  fileprivate class _StorageClass {
-    var _taskID: String = String()
-    var _spec: TaskSpec? = nil
-    var _idempotency: IdempotencyKey? = nil
-    var _evidence: [TaskEvidence] = []
-    var _turn: TurnRequest? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _taskID = source._taskID
-      _spec = source._spec
-      _idempotency = source._idempotency
-      _evidence = source._evidence
-      _turn = source._turn
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
-        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._evidence) }()
-        case 140: try { try decoder.decodeSingularMessageField(value: &_storage._turn) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.evidence) }()
+      case 140: try { try decoder.decodeSingularMessageField(value: &self._turn) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._taskID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 1)
-      }
-      try { if let v = _storage._spec {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      try { if let v = _storage._idempotency {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      if !_storage._evidence.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._evidence, fieldNumber: 4)
-      }
-      try { if let v = _storage._turn {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
     }
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._idempotency {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.evidence.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.evidence, fieldNumber: 4)
+    }
+    try { if let v = self._turn {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: SubmitTask, rhs: SubmitTask) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._taskID != rhs_storage._taskID {return false}
-        if _storage._spec != rhs_storage._spec {return false}
-        if _storage._idempotency != rhs_storage._idempotency {return false}
-        if _storage._evidence != rhs_storage._evidence {return false}
-        if _storage._turn != rhs_storage._turn {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs._spec != rhs._spec {return false}
+    if lhs._idempotency != rhs._idempotency {return false}
+    if lhs.evidence != rhs.evidence {return false}
+    if lhs._turn != rhs._turn {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

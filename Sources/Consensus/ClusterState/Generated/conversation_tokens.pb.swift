@@ -56,44 +56,67 @@ public nonisolated struct ConversationTokenLimits: Sendable {
   public init() {}
 }
 
-public nonisolated struct ConversationTokenSpec: Sendable {
+public nonisolated struct ConversationTokenSpec: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var name: ConversationName {
-    get {_name ?? ConversationName()}
-    set {_name = newValue}
+    get {_storage._name ?? ConversationName()}
+    set {_uniqueStorage()._name = newValue}
   }
   /// Returns true if `name` has been explicitly set.
-  public var hasName: Bool {self._name != nil}
+  public var hasName: Bool {_storage._name != nil}
   /// Clears the value of `name`. Subsequent reads from it will return its default value.
-  public mutating func clearName() {self._name = nil}
+  public mutating func clearName() {_uniqueStorage()._name = nil}
 
-  public var secretDigest: Data = Data()
+  public var secretDigest: Data {
+    get {_storage._secretDigest}
+    set {_uniqueStorage()._secretDigest = newValue}
+  }
 
-  public var createdBy: String = String()
+  public var createdBy: String {
+    get {_storage._createdBy}
+    set {_uniqueStorage()._createdBy = newValue}
+  }
 
   /// The ID of the creator's API key or login; empty for the operator key.
-  public var credential: String = String()
+  public var credential: String {
+    get {_storage._credential}
+    set {_uniqueStorage()._credential = newValue}
+  }
 
-  public var expiresWall: UInt64 = 0
+  public var expiresWall: UInt64 {
+    get {_storage._expiresWall}
+    set {_uniqueStorage()._expiresWall = newValue}
+  }
 
   public var limits: ConversationTokenLimits {
-    get {_limits ?? ConversationTokenLimits()}
-    set {_limits = newValue}
+    get {_storage._limits ?? ConversationTokenLimits()}
+    set {_uniqueStorage()._limits = newValue}
   }
   /// Returns true if `limits` has been explicitly set.
-  public var hasLimits: Bool {self._limits != nil}
+  public var hasLimits: Bool {_storage._limits != nil}
   /// Clears the value of `limits`. Subsequent reads from it will return its default value.
-  public mutating func clearLimits() {self._limits = nil}
+  public mutating func clearLimits() {_uniqueStorage()._limits = nil}
+
+  /// The label that its messages have (since 14).
+  public var customer: String {
+    get {_storage._customer}
+    set {_uniqueStorage()._customer = newValue}
+  }
+
+  /// (since 14)
+  public var maySteer: Bool {
+    get {_storage._maySteer}
+    set {_uniqueStorage()._maySteer = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _name: ConversationName? = nil
-  fileprivate var _limits: ConversationTokenLimits? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The count of its outcome is the token's ID.
@@ -143,59 +166,41 @@ public nonisolated struct ConversationTokensEnded: Sendable {
 }
 
 /// Table 46, by ID.
-public nonisolated struct ConversationTokenRecord: @unchecked Sendable {
+public nonisolated struct ConversationTokenRecord: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The revision that created it.
-  public var id: UInt64 {
-    get {_storage._id}
-    set {_uniqueStorage()._id = newValue}
-  }
+  public var id: UInt64 = 0
 
-  public var tenant: String {
-    get {_storage._tenant}
-    set {_uniqueStorage()._tenant = newValue}
-  }
+  public var tenant: String = String()
 
   /// A token that has ended has no name. Its row stays for the budget of its unfinished tasks.
   public var spec: ConversationTokenSpec {
-    get {_storage._spec ?? ConversationTokenSpec()}
-    set {_uniqueStorage()._spec = newValue}
+    get {_spec ?? ConversationTokenSpec()}
+    set {_spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {_storage._spec != nil}
+  public var hasSpec: Bool {self._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+  public mutating func clearSpec() {self._spec = nil}
 
   /// The cluster time at which it ends, or at which an ended one is examined again.
-  public var dueAt: UInt64 {
-    get {_storage._dueAt}
-    set {_uniqueStorage()._dueAt = newValue}
-  }
+  public var dueAt: UInt64 = 0
 
-  public var spentMicroUsd: UInt64 {
-    get {_storage._spentMicroUsd}
-    set {_uniqueStorage()._spentMicroUsd = newValue}
-  }
+  public var spentMicroUsd: UInt64 = 0
 
-  public var messages: UInt32 {
-    get {_storage._messages}
-    set {_uniqueStorage()._messages = newValue}
-  }
+  public var messages: UInt32 = 0
 
   /// The cluster time from which its past messages no longer count against its rate.
-  public var rateEmptyAt: UInt64 {
-    get {_storage._rateEmptyAt}
-    set {_uniqueStorage()._rateEmptyAt = newValue}
-  }
+  public var rateEmptyAt: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _spec: ConversationTokenSpec? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -265,59 +270,119 @@ nonisolated extension ConversationTokenLimits: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension ConversationTokenSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationTokenSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}secret_digest\0\u{3}created_by\0\u{1}credential\0\u{3}expires_wall\0\u{1}limits\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}secret_digest\0\u{3}created_by\0\u{1}credential\0\u{3}expires_wall\0\u{1}limits\0\u{2}^\u{6}customer\0\u{3}may_steer\0")
+
+  fileprivate class _StorageClass {
+    var _name: ConversationName? = nil
+    var _secretDigest: Data = Data()
+    var _createdBy: String = String()
+    var _credential: String = String()
+    var _expiresWall: UInt64 = 0
+    var _limits: ConversationTokenLimits? = nil
+    var _customer: String = String()
+    var _maySteer: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _secretDigest = source._secretDigest
+      _createdBy = source._createdBy
+      _credential = source._credential
+      _expiresWall = source._expiresWall
+      _limits = source._limits
+      _customer = source._customer
+      _maySteer = source._maySteer
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.secretDigest) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.createdBy) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.credential) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.expiresWall) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._limits) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._secretDigest) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._createdBy) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._credential) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresWall) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._limits) }()
+        case 420: try { try decoder.decodeSingularStringField(value: &_storage._customer) }()
+        case 421: try { try decoder.decodeSingularBoolField(value: &_storage._maySteer) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._name {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.secretDigest.isEmpty {
-      try visitor.visitSingularBytesField(value: self.secretDigest, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._name {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._secretDigest.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._secretDigest, fieldNumber: 2)
+      }
+      if !_storage._createdBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._createdBy, fieldNumber: 3)
+      }
+      if !_storage._credential.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._credential, fieldNumber: 4)
+      }
+      if _storage._expiresWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._expiresWall, fieldNumber: 5)
+      }
+      try { if let v = _storage._limits {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._customer.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._customer, fieldNumber: 420)
+      }
+      if _storage._maySteer != false {
+        try visitor.visitSingularBoolField(value: _storage._maySteer, fieldNumber: 421)
+      }
     }
-    if !self.createdBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.createdBy, fieldNumber: 3)
-    }
-    if !self.credential.isEmpty {
-      try visitor.visitSingularStringField(value: self.credential, fieldNumber: 4)
-    }
-    if self.expiresWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.expiresWall, fieldNumber: 5)
-    }
-    try { if let v = self._limits {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: ConversationTokenSpec, rhs: ConversationTokenSpec) -> Bool {
-    if lhs._name != rhs._name {return false}
-    if lhs.secretDigest != rhs.secretDigest {return false}
-    if lhs.createdBy != rhs.createdBy {return false}
-    if lhs.credential != rhs.credential {return false}
-    if lhs.expiresWall != rhs.expiresWall {return false}
-    if lhs._limits != rhs._limits {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._secretDigest != rhs_storage._secretDigest {return false}
+        if _storage._createdBy != rhs_storage._createdBy {return false}
+        if _storage._credential != rhs_storage._credential {return false}
+        if _storage._expiresWall != rhs_storage._expiresWall {return false}
+        if _storage._limits != rhs_storage._limits {return false}
+        if _storage._customer != rhs_storage._customer {return false}
+        if _storage._maySteer != rhs_storage._maySteer {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -402,110 +467,62 @@ nonisolated extension ConversationTokenRecord: SwiftProtobuf.Message, SwiftProto
   public static let protoMessageName: String = _protobuf_package + ".ConversationTokenRecord"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}tenant\0\u{1}spec\0\u{3}due_at\0\u{3}spent_micro_usd\0\u{1}messages\0\u{3}rate_empty_at\0")
 
-  fileprivate class _StorageClass {
-    var _id: UInt64 = 0
-    var _tenant: String = String()
-    var _spec: ConversationTokenSpec? = nil
-    var _dueAt: UInt64 = 0
-    var _spentMicroUsd: UInt64 = 0
-    var _messages: UInt32 = 0
-    var _rateEmptyAt: UInt64 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _id = source._id
-      _tenant = source._tenant
-      _spec = source._spec
-      _dueAt = source._dueAt
-      _spentMicroUsd = source._spentMicroUsd
-      _messages = source._messages
-      _rateEmptyAt = source._rateEmptyAt
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularFixed64Field(value: &_storage._id) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._dueAt) }()
-        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._spentMicroUsd) }()
-        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._messages) }()
-        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._rateEmptyAt) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.dueAt) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.spentMicroUsd) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.messages) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.rateEmptyAt) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._id != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._id, fieldNumber: 1)
-      }
-      if !_storage._tenant.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 2)
-      }
-      try { if let v = _storage._spec {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      if _storage._dueAt != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._dueAt, fieldNumber: 4)
-      }
-      if _storage._spentMicroUsd != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._spentMicroUsd, fieldNumber: 5)
-      }
-      if _storage._messages != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._messages, fieldNumber: 6)
-      }
-      if _storage._rateEmptyAt != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._rateEmptyAt, fieldNumber: 7)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.id != 0 {
+      try visitor.visitSingularFixed64Field(value: self.id, fieldNumber: 1)
+    }
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 2)
+    }
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.dueAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.dueAt, fieldNumber: 4)
+    }
+    if self.spentMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.spentMicroUsd, fieldNumber: 5)
+    }
+    if self.messages != 0 {
+      try visitor.visitSingularUInt32Field(value: self.messages, fieldNumber: 6)
+    }
+    if self.rateEmptyAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.rateEmptyAt, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: ConversationTokenRecord, rhs: ConversationTokenRecord) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._id != rhs_storage._id {return false}
-        if _storage._tenant != rhs_storage._tenant {return false}
-        if _storage._spec != rhs_storage._spec {return false}
-        if _storage._dueAt != rhs_storage._dueAt {return false}
-        if _storage._spentMicroUsd != rhs_storage._spentMicroUsd {return false}
-        if _storage._messages != rhs_storage._messages {return false}
-        if _storage._rateEmptyAt != rhs_storage._rateEmptyAt {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.id != rhs.id {return false}
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs._spec != rhs._spec {return false}
+    if lhs.dueAt != rhs.dueAt {return false}
+    if lhs.spentMicroUsd != rhs.spentMicroUsd {return false}
+    if lhs.messages != rhs.messages {return false}
+    if lhs.rateEmptyAt != rhs.rateEmptyAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -10,6 +10,11 @@
 
 /// Conversations: a state and a history that pass from one task to the next (since 13).
 
+#if canImport(FoundationEssentials)
+public import FoundationEssentials
+#else
+public import Foundation
+#endif
 public import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -27,6 +32,9 @@ public nonisolated enum IfBusyCode: SwiftProtobuf.Enum, Swift.CaseIterable {
   case queue // = 0
   case reject // = 1
   case interrupt // = 2
+
+  /// (since 14)
+  case steer // = 3
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -38,6 +46,7 @@ public nonisolated enum IfBusyCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 0: self = .queue
     case 1: self = .reject
     case 2: self = .interrupt
+    case 3: self = .steer
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -47,6 +56,7 @@ public nonisolated enum IfBusyCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .queue: return 0
     case .reject: return 1
     case .interrupt: return 2
+    case .steer: return 3
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -56,6 +66,7 @@ public nonisolated enum IfBusyCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .queue,
     .reject,
     .interrupt,
+    .steer,
   ]
 
 }
@@ -128,48 +139,79 @@ public nonisolated struct ConversationName: Sendable {
 }
 
 /// Makes a submitted task the next turn of a conversation, which is created if necessary.
-public nonisolated struct TurnRequest: Sendable {
+public nonisolated struct TurnRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var name: ConversationName {
-    get {_name ?? ConversationName()}
-    set {_name = newValue}
+    get {_storage._name ?? ConversationName()}
+    set {_uniqueStorage()._name = newValue}
   }
   /// Returns true if `name` has been explicitly set.
-  public var hasName: Bool {self._name != nil}
+  public var hasName: Bool {_storage._name != nil}
   /// Clears the value of `name`. Subsequent reads from it will return its default value.
-  public mutating func clearName() {self._name = nil}
+  public mutating func clearName() {_uniqueStorage()._name = nil}
 
   public var message: Payload {
-    get {_message ?? Payload()}
-    set {_message = newValue}
+    get {_storage._message ?? Payload()}
+    set {_uniqueStorage()._message = newValue}
   }
   /// Returns true if `message` has been explicitly set.
-  public var hasMessage: Bool {self._message != nil}
+  public var hasMessage: Bool {_storage._message != nil}
   /// Clears the value of `message`. Subsequent reads from it will return its default value.
-  public mutating func clearMessage() {self._message = nil}
+  public mutating func clearMessage() {_uniqueStorage()._message = nil}
 
   /// The ID of the conversation token that sends it, or 0. Such a turn is always public.
-  public var token: UInt64 = 0
+  public var token: UInt64 {
+    get {_storage._token}
+    set {_uniqueStorage()._token = newValue}
+  }
 
-  public var isPublic: Bool = false
+  public var isPublic: Bool {
+    get {_storage._isPublic}
+    set {_uniqueStorage()._isPublic = newValue}
+  }
 
-  public var ifBusyCode: IfBusyCode = .queue
+  public var ifBusyCode: IfBusyCode {
+    get {_storage._ifBusyCode}
+    set {_uniqueStorage()._ifBusyCode = newValue}
+  }
 
   /// Unless it is 0, the message is refused if a recent one had the same key.
-  public var messageKey: UInt64 = 0
+  public var messageKey: UInt64 {
+    get {_storage._messageKey}
+    set {_uniqueStorage()._messageKey = newValue}
+  }
 
   /// The files of the message (since 14).
-  public var files: [FileReference] = []
+  public var files: [FileReference] {
+    get {_storage._files}
+    set {_uniqueStorage()._files = newValue}
+  }
+
+  /// The remaining fields are used since 14. JSON that the sender's page has added.
+  public var context: Data {
+    get {_storage._context}
+    set {_uniqueStorage()._context = newValue}
+  }
+
+  /// The task of the turn that it repeats, and that turn's sender.
+  public var retries: String {
+    get {_storage._retries}
+    set {_uniqueStorage()._retries = newValue}
+  }
+
+  public var sender: String {
+    get {_storage._sender}
+    set {_uniqueStorage()._sender = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _name: ConversationName? = nil
-  fileprivate var _message: Payload? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// What a turn commits with its result.
@@ -227,11 +269,48 @@ public nonisolated struct ConversationDeleted: Sendable {
 
   public var requestedBy: String = String()
 
+  /// If set, it is rejected as stale if the conversation has another label (since 14).
+  public var customer: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _name: ConversationName? = nil
+}
+
+/// An owner sets the state or replaces the history, between two turns (since 14).
+public nonisolated struct ConversationChanged: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var name: ConversationName {
+    get {_name ?? ConversationName()}
+    set {_name = newValue}
+  }
+  /// Returns true if `name` has been explicitly set.
+  public var hasName: Bool {self._name != nil}
+  /// Clears the value of `name`. Subsequent reads from it will return its default value.
+  public mutating func clearName() {self._name = nil}
+
+  public var observedRevision: UInt64 = 0
+
+  public var change: ConversationChange {
+    get {_change ?? ConversationChange()}
+    set {_change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  public var hasChange: Bool {self._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  public mutating func clearChange() {self._change = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _name: ConversationName? = nil
+  fileprivate var _change: ConversationChange? = nil
 }
 
 /// Table 40, by incarnation.
@@ -450,6 +529,18 @@ public nonisolated struct ConversationRecord: @unchecked Sendable {
   public var hasDirectory: Bool {_storage._directory != nil}
   /// Clears the value of `directory`. Subsequent reads from it will return its default value.
   public mutating func clearDirectory() {_uniqueStorage()._directory = nil}
+
+  /// The label of its customer, whose owner is that of the conversation (since 14).
+  public var customer: String {
+    get {_storage._customer}
+    set {_uniqueStorage()._customer = newValue}
+  }
+
+  /// The turn that has ended last has failed (since 14).
+  public var endsWithFailure: Bool {
+    get {_storage._endsWithFailure}
+    set {_uniqueStorage()._endsWithFailure = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -721,6 +812,34 @@ public nonisolated struct TurnRecord: @unchecked Sendable {
     set {_uniqueStorage()._files = newValue}
   }
 
+  /// The remaining fields are used since 14. See TurnRequest.
+  public var context: Data {
+    get {_storage._context}
+    set {_uniqueStorage()._context = newValue}
+  }
+
+  public var retries: String {
+    get {_storage._retries}
+    set {_uniqueStorage()._retries = newValue}
+  }
+
+  /// The task of the turn that may take this message, and the same once it has.
+  public var offeredTo: String {
+    get {_storage._offeredTo}
+    set {_uniqueStorage()._offeredTo = newValue}
+  }
+
+  public var takenBy: String {
+    get {_storage._takenBy}
+    set {_uniqueStorage()._takenBy = newValue}
+  }
+
+  /// It has ended while a function that must not run twice had no known outcome.
+  public var isOutcomeUnknown: Bool {
+    get {_storage._isOutcomeUnknown}
+    set {_uniqueStorage()._isOutcomeUnknown = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -778,7 +897,7 @@ public nonisolated struct HistoryItemRecord: Sendable {
 fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension IfBusyCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0IF_BUSY_CODE_QUEUE\0\u{1}IF_BUSY_CODE_REJECT\0\u{1}IF_BUSY_CODE_INTERRUPT\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0IF_BUSY_CODE_QUEUE\0\u{1}IF_BUSY_CODE_REJECT\0\u{1}IF_BUSY_CODE_INTERRUPT\0\u{1}IF_BUSY_CODE_STEER\0")
 }
 
 nonisolated extension ConversationLoadCode: SwiftProtobuf._ProtoNameProviding {
@@ -833,64 +952,133 @@ nonisolated extension ConversationName: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension TurnRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{3}message_key\0\u{2}D\u{3}token\0\u{3}is_public\0\u{2}Q\u{3}files\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}message\0\u{3}if_busy_code\0\u{3}message_key\0\u{2}D\u{3}token\0\u{3}is_public\0\u{2}Q\u{3}files\0\u{2}\u{a}context\0\u{1}retries\0\u{1}sender\0")
+
+  fileprivate class _StorageClass {
+    var _name: ConversationName? = nil
+    var _message: Payload? = nil
+    var _token: UInt64 = 0
+    var _isPublic: Bool = false
+    var _ifBusyCode: IfBusyCode = .queue
+    var _messageKey: UInt64 = 0
+    var _files: [FileReference] = []
+    var _context: Data = Data()
+    var _retries: String = String()
+    var _sender: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _message = source._message
+      _token = source._token
+      _isPublic = source._isPublic
+      _ifBusyCode = source._ifBusyCode
+      _messageKey = source._messageKey
+      _files = source._files
+      _context = source._context
+      _retries = source._retries
+      _sender = source._sender
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._message) }()
-      case 3: try { try decoder.decodeSingularEnumField(value: &self.ifBusyCode) }()
-      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.messageKey) }()
-      case 200: try { try decoder.decodeSingularFixed64Field(value: &self.token) }()
-      case 201: try { try decoder.decodeSingularBoolField(value: &self.isPublic) }()
-      case 410: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._message) }()
+        case 3: try { try decoder.decodeSingularEnumField(value: &_storage._ifBusyCode) }()
+        case 4: try { try decoder.decodeSingularFixed64Field(value: &_storage._messageKey) }()
+        case 200: try { try decoder.decodeSingularFixed64Field(value: &_storage._token) }()
+        case 201: try { try decoder.decodeSingularBoolField(value: &_storage._isPublic) }()
+        case 410: try { try decoder.decodeRepeatedMessageField(value: &_storage._files) }()
+        case 420: try { try decoder.decodeSingularBytesField(value: &_storage._context) }()
+        case 421: try { try decoder.decodeSingularStringField(value: &_storage._retries) }()
+        case 422: try { try decoder.decodeSingularStringField(value: &_storage._sender) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._name {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._message {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if self.ifBusyCode != .queue {
-      try visitor.visitSingularEnumField(value: self.ifBusyCode, fieldNumber: 3)
-    }
-    if self.messageKey != 0 {
-      try visitor.visitSingularFixed64Field(value: self.messageKey, fieldNumber: 4)
-    }
-    if self.token != 0 {
-      try visitor.visitSingularFixed64Field(value: self.token, fieldNumber: 200)
-    }
-    if self.isPublic != false {
-      try visitor.visitSingularBoolField(value: self.isPublic, fieldNumber: 201)
-    }
-    if !self.files.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 410)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._name {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._message {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._ifBusyCode != .queue {
+        try visitor.visitSingularEnumField(value: _storage._ifBusyCode, fieldNumber: 3)
+      }
+      if _storage._messageKey != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._messageKey, fieldNumber: 4)
+      }
+      if _storage._token != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._token, fieldNumber: 200)
+      }
+      if _storage._isPublic != false {
+        try visitor.visitSingularBoolField(value: _storage._isPublic, fieldNumber: 201)
+      }
+      if !_storage._files.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._files, fieldNumber: 410)
+      }
+      if !_storage._context.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._context, fieldNumber: 420)
+      }
+      if !_storage._retries.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._retries, fieldNumber: 421)
+      }
+      if !_storage._sender.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._sender, fieldNumber: 422)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: TurnRequest, rhs: TurnRequest) -> Bool {
-    if lhs._name != rhs._name {return false}
-    if lhs._message != rhs._message {return false}
-    if lhs.token != rhs.token {return false}
-    if lhs.isPublic != rhs.isPublic {return false}
-    if lhs.ifBusyCode != rhs.ifBusyCode {return false}
-    if lhs.messageKey != rhs.messageKey {return false}
-    if lhs.files != rhs.files {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._message != rhs_storage._message {return false}
+        if _storage._token != rhs_storage._token {return false}
+        if _storage._isPublic != rhs_storage._isPublic {return false}
+        if _storage._ifBusyCode != rhs_storage._ifBusyCode {return false}
+        if _storage._messageKey != rhs_storage._messageKey {return false}
+        if _storage._files != rhs_storage._files {return false}
+        if _storage._context != rhs_storage._context {return false}
+        if _storage._retries != rhs_storage._retries {return false}
+        if _storage._sender != rhs_storage._sender {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -948,7 +1136,7 @@ nonisolated extension ConversationChange: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationDeleted"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}requested_by\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}requested_by\0\u{2}b\u{6}customer\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -958,6 +1146,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
+      case 420: try { try decoder.decodeSingularStringField(value: &self.customer) }()
       default: break
       }
     }
@@ -974,6 +1163,9 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.requestedBy.isEmpty {
       try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 2)
     }
+    if !self.customer.isEmpty {
+      try visitor.visitSingularStringField(value: self.customer, fieldNumber: 420)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -981,6 +1173,52 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
   public static func areEqual(lhs: ConversationDeleted, rhs: ConversationDeleted) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs.requestedBy != rhs.requestedBy {return false}
+    if lhs.customer != rhs.customer {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ConversationChanged: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConversationChanged"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}observed_revision\0\u{1}change\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.observedRevision) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._change) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._name {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.observedRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.observedRevision, fieldNumber: 2)
+    }
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ConversationChanged, rhs: ConversationChanged) -> Bool {
+    if lhs._name != rhs._name {return false}
+    if lhs.observedRevision != rhs.observedRevision {return false}
+    if lhs._change != rhs._change {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -988,7 +1226,7 @@ nonisolated extension ConversationDeleted: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ConversationRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0\u{3}recent_messages\0\u{1}tentative\0\u{4}w\u{4}last_replacing_task\0\u{4}<state_version\0\u{2}\u{a}directory\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}incarnation\0\u{1}tenant\0\u{1}name\0\u{1}revision\0\u{3}created_wall\0\u{3}updated_wall\0\u{1}state\0\u{3}last_turn\0\u{3}last_started_turn\0\u{3}last_committed_turn\0\u{3}running_turn\0\u{3}queued_turns\0\u{3}turns_with_checkpoints\0\u{3}history_start\0\u{3}history_end\0\u{3}first_resident_item\0\u{3}row_bytes\0\u{3}expires_at\0\u{1}erasure\0\u{3}first_resident_turn\0\u{3}changed_revision\0\u{1}generation\0\u{1}load\0\u{1}progress\0\u{3}pinned_until\0\u{3}lost_revision\0\u{1}gaps\0\u{3}recent_messages\0\u{1}tentative\0\u{4}w\u{4}last_replacing_task\0\u{4}<state_version\0\u{2}\u{a}directory\0\u{2}\u{a}customer\0\u{3}ends_with_failure\0")
 
   fileprivate class _StorageClass {
     var _incarnation: UInt64 = 0
@@ -1023,6 +1261,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
     var _lastReplacingTask: String = String()
     var _stateVersion: String = String()
     var _directory: DirectorySnapshot? = nil
+    var _customer: String = String()
+    var _endsWithFailure: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1065,6 +1305,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       _lastReplacingTask = source._lastReplacingTask
       _stateVersion = source._stateVersion
       _directory = source._directory
+      _customer = source._customer
+      _endsWithFailure = source._endsWithFailure
     }
   }
 
@@ -1115,6 +1357,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         case 340: try { try decoder.decodeSingularStringField(value: &_storage._lastReplacingTask) }()
         case 400: try { try decoder.decodeSingularStringField(value: &_storage._stateVersion) }()
         case 410: try { try decoder.decodeSingularMessageField(value: &_storage._directory) }()
+        case 420: try { try decoder.decodeSingularStringField(value: &_storage._customer) }()
+        case 421: try { try decoder.decodeSingularBoolField(value: &_storage._endsWithFailure) }()
         default: break
         }
       }
@@ -1223,6 +1467,12 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._directory {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 410)
       } }()
+      if !_storage._customer.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._customer, fieldNumber: 420)
+      }
+      if _storage._endsWithFailure != false {
+        try visitor.visitSingularBoolField(value: _storage._endsWithFailure, fieldNumber: 421)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1265,6 +1515,8 @@ nonisolated extension ConversationRecord: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._lastReplacingTask != rhs_storage._lastReplacingTask {return false}
         if _storage._stateVersion != rhs_storage._stateVersion {return false}
         if _storage._directory != rhs_storage._directory {return false}
+        if _storage._customer != rhs_storage._customer {return false}
+        if _storage._endsWithFailure != rhs_storage._endsWithFailure {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1623,7 +1875,7 @@ nonisolated extension ConversationErasure: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TurnRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0\u{2}(folded\0\u{4}Z\u{1}pack_user\0\u{2}P\u{1}files\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}tenant\0\u{3}task_id\0\u{1}sender\0\u{1}message\0\u{3}created_wall\0\u{3}status_code\0\u{3}ended_wall\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{3}changed_revision\0\u{3}message_key\0\u{3}reports_to\0\u{4}{\u{2}is_public\0\u{2}(folded\0\u{4}Z\u{1}pack_user\0\u{2}P\u{1}files\0\u{2}\u{a}context\0\u{1}retries\0\u{3}offered_to\0\u{3}taken_by\0\u{3}is_outcome_unknown\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1643,6 +1895,11 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _messageKey: UInt64 = 0
     var _reportsTo: UInt64 = 0
     var _files: [FileReference] = []
+    var _context: Data = Data()
+    var _retries: String = String()
+    var _offeredTo: String = String()
+    var _takenBy: String = String()
+    var _isOutcomeUnknown: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1670,6 +1927,11 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _messageKey = source._messageKey
       _reportsTo = source._reportsTo
       _files = source._files
+      _context = source._context
+      _retries = source._retries
+      _offeredTo = source._offeredTo
+      _takenBy = source._takenBy
+      _isOutcomeUnknown = source._isOutcomeUnknown
     }
   }
 
@@ -1705,6 +1967,11 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 240: try { try decoder.decodeSingularMessageField(value: &_storage._folded) }()
         case 330: try { try decoder.decodeSingularStringField(value: &_storage._packUser) }()
         case 410: try { try decoder.decodeRepeatedMessageField(value: &_storage._files) }()
+        case 420: try { try decoder.decodeSingularBytesField(value: &_storage._context) }()
+        case 421: try { try decoder.decodeSingularStringField(value: &_storage._retries) }()
+        case 422: try { try decoder.decodeSingularStringField(value: &_storage._offeredTo) }()
+        case 423: try { try decoder.decodeSingularStringField(value: &_storage._takenBy) }()
+        case 424: try { try decoder.decodeSingularBoolField(value: &_storage._isOutcomeUnknown) }()
         default: break
         }
       }
@@ -1768,6 +2035,21 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._files.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._files, fieldNumber: 410)
       }
+      if !_storage._context.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._context, fieldNumber: 420)
+      }
+      if !_storage._retries.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._retries, fieldNumber: 421)
+      }
+      if !_storage._offeredTo.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._offeredTo, fieldNumber: 422)
+      }
+      if !_storage._takenBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._takenBy, fieldNumber: 423)
+      }
+      if _storage._isOutcomeUnknown != false {
+        try visitor.visitSingularBoolField(value: _storage._isOutcomeUnknown, fieldNumber: 424)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1795,6 +2077,11 @@ nonisolated extension TurnRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._messageKey != rhs_storage._messageKey {return false}
         if _storage._reportsTo != rhs_storage._reportsTo {return false}
         if _storage._files != rhs_storage._files {return false}
+        if _storage._context != rhs_storage._context {return false}
+        if _storage._retries != rhs_storage._retries {return false}
+        if _storage._offeredTo != rhs_storage._offeredTo {return false}
+        if _storage._takenBy != rhs_storage._takenBy {return false}
+        if _storage._isOutcomeUnknown != rhs_storage._isOutcomeUnknown {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -143,6 +143,12 @@ public nonisolated struct DocumentRecord: @unchecked Sendable {
     set {_uniqueStorage()._totalSetback = newValue}
   }
 
+  /// For an event: the tasks that have got its content. It is deleted with any of them (since 14).
+  public var taskIds: [String] {
+    get {_storage._taskIds}
+    set {_uniqueStorage()._taskIds = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -269,7 +275,7 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DocumentRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}body\0\u{1}tags\0\u{1}queue\0\u{3}due_wall\0\u{3}is_history\0\u{3}task_event\0\u{1}automation\0\u{1}revision\0\u{3}expires_at\0\u{3}unread_firings\0\u{4}\u{4}total_setback\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}body\0\u{1}tags\0\u{1}queue\0\u{3}due_wall\0\u{3}is_history\0\u{3}task_event\0\u{1}automation\0\u{1}revision\0\u{3}expires_at\0\u{3}unread_firings\0\u{4}\u{4}total_setback\0\u{4}V\u{6}task_ids\0")
 
   fileprivate class _StorageClass {
     var _body: Data = Data()
@@ -283,6 +289,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _expiresAt: UInt64 = 0
     var _unreadFirings: [UInt32] = []
     var _totalSetback: UInt64 = 0
+    var _taskIds: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -304,6 +311,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _expiresAt = source._expiresAt
       _unreadFirings = source._unreadFirings
       _totalSetback = source._totalSetback
+      _taskIds = source._taskIds
     }
   }
 
@@ -333,6 +341,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresAt) }()
         case 10: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadFirings) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._totalSetback) }()
+        case 420: try { try decoder.decodeRepeatedStringField(value: &_storage._taskIds) }()
         default: break
         }
       }
@@ -378,6 +387,9 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._totalSetback != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._totalSetback, fieldNumber: 14)
       }
+      if !_storage._taskIds.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._taskIds, fieldNumber: 420)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -399,6 +411,7 @@ nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._expiresAt != rhs_storage._expiresAt {return false}
         if _storage._unreadFirings != rhs_storage._unreadFirings {return false}
         if _storage._totalSetback != rhs_storage._totalSetback {return false}
+        if _storage._taskIds != rhs_storage._taskIds {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -172,6 +172,9 @@ public nonisolated struct FoldedTurn: Sendable {
 
   public var omittedCheckpoints: UInt32 = 0
 
+  /// See TurnRecord (since 14).
+  public var isOutcomeUnknown: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -434,7 +437,7 @@ nonisolated extension FoldPage: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension FoldedTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".FoldedTurn"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}part\0\u{1}packs\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}part\0\u{1}packs\0\u{1}checkpoints\0\u{3}omitted_checkpoints\0\u{4}`\u{6}is_outcome_unknown\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -446,6 +449,7 @@ nonisolated extension FoldedTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.packs) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.checkpoints) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.omittedCheckpoints) }()
+      case 420: try { try decoder.decodeSingularBoolField(value: &self.isOutcomeUnknown) }()
       default: break
       }
     }
@@ -468,6 +472,9 @@ nonisolated extension FoldedTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.omittedCheckpoints != 0 {
       try visitor.visitSingularUInt32Field(value: self.omittedCheckpoints, fieldNumber: 4)
     }
+    if self.isOutcomeUnknown != false {
+      try visitor.visitSingularBoolField(value: self.isOutcomeUnknown, fieldNumber: 420)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -477,6 +484,7 @@ nonisolated extension FoldedTurn: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.packs != rhs.packs {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
     if lhs.omittedCheckpoints != rhs.omittedCheckpoints {return false}
+    if lhs.isOutcomeUnknown != rhs.isOutcomeUnknown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -535,11 +535,48 @@ public nonisolated struct ClusterRecord: @unchecked Sendable {
   /// Clears the value of `clock`. Subsequent reads from it will return its default value.
   public mutating func clearClock() {_uniqueStorage()._clock = nil}
 
+  /// Random, and never replaced (since 14).
+  public var digestKey: Data {
+    get {_storage._digestKey}
+    set {_uniqueStorage()._digestKey = newValue}
+  }
+
+  /// (since 14)
+  public var erasure: ErasureProgress {
+    get {_storage._erasure ?? ErasureProgress()}
+    set {_uniqueStorage()._erasure = newValue}
+  }
+  /// Returns true if `erasure` has been explicitly set.
+  public var hasErasure: Bool {_storage._erasure != nil}
+  /// Clears the value of `erasure`. Subsequent reads from it will return its default value.
+  public mutating func clearErasure() {_uniqueStorage()._erasure = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Log indexes.
+public nonisolated struct ErasureProgress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The last entry that has removed deleted content, and the last one in which a user's deletion has removed a task.
+  public var lastIndex: UInt64 = 0
+
+  public var lastDeletionIndex: UInt64 = 0
+
+  /// The events up to this entry leave the window at this cluster time, which is 0 once they have.
+  public var eventsThrough: UInt64 = 0
+
+  public var eventsDueAt: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// Table 2, by node id.
@@ -1190,6 +1227,12 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
   public var isPrefetched: Bool {
     get {_storage._isPrefetched}
     set {_uniqueStorage()._isPrefetched = newValue}
+  }
+
+  /// For a steering message: the turn with which it has completed (since 14).
+  public var takenBy: String {
+    get {_storage._takenBy}
+    set {_uniqueStorage()._takenBy = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2444,7 +2487,7 @@ nonisolated extension BreakerStateCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ClusterRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0\u{3}tasks_expired_wall\0\u{3}events_expired_wall\0\u{3}highest_expired_wall\0\u{2}\u{4}clock\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0\u{3}tasks_expired_wall\0\u{3}events_expired_wall\0\u{3}highest_expired_wall\0\u{2}\u{4}clock\0\u{4}V\u{6}digest_key\0\u{1}erasure\0")
 
   fileprivate class _StorageClass {
     var _clusterID: String = String()
@@ -2458,6 +2501,8 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     var _eventsExpiredWall: UInt64 = 0
     var _highestExpiredWall: UInt64 = 0
     var _clock: ClockRecord? = nil
+    var _digestKey: Data = Data()
+    var _erasure: ErasureProgress? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2479,6 +2524,8 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
       _eventsExpiredWall = source._eventsExpiredWall
       _highestExpiredWall = source._highestExpiredWall
       _clock = source._clock
+      _digestKey = source._digestKey
+      _erasure = source._erasure
     }
   }
 
@@ -2508,6 +2555,8 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._eventsExpiredWall) }()
         case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._highestExpiredWall) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._clock) }()
+        case 420: try { try decoder.decodeSingularBytesField(value: &_storage._digestKey) }()
+        case 421: try { try decoder.decodeSingularMessageField(value: &_storage._erasure) }()
         default: break
         }
       }
@@ -2553,6 +2602,12 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
       try { if let v = _storage._clock {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
       } }()
+      if !_storage._digestKey.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._digestKey, fieldNumber: 420)
+      }
+      try { if let v = _storage._erasure {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 421)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2574,10 +2629,58 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
         if _storage._eventsExpiredWall != rhs_storage._eventsExpiredWall {return false}
         if _storage._highestExpiredWall != rhs_storage._highestExpiredWall {return false}
         if _storage._clock != rhs_storage._clock {return false}
+        if _storage._digestKey != rhs_storage._digestKey {return false}
+        if _storage._erasure != rhs_storage._erasure {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ErasureProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ErasureProgress"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}last_index\0\u{3}last_deletion_index\0\u{3}events_through\0\u{3}events_due_at\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.lastIndex) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.lastDeletionIndex) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.eventsThrough) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.eventsDueAt) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.lastIndex != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastIndex, fieldNumber: 1)
+    }
+    if self.lastDeletionIndex != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastDeletionIndex, fieldNumber: 2)
+    }
+    if self.eventsThrough != 0 {
+      try visitor.visitSingularUInt64Field(value: self.eventsThrough, fieldNumber: 3)
+    }
+    if self.eventsDueAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.eventsDueAt, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: ErasureProgress, rhs: ErasureProgress) -> Bool {
+    if lhs.lastIndex != rhs.lastIndex {return false}
+    if lhs.lastDeletionIndex != rhs.lastDeletionIndex {return false}
+    if lhs.eventsThrough != rhs.eventsThrough {return false}
+    if lhs.eventsDueAt != rhs.eventsDueAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2905,7 +3008,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}<awaits_turn\0\u{4}\u{14}approval_waits\0\u{4}(conversation_token\0\u{4}(folded_bytes\0\u{3}is_folded\0\u{3}foldable_since\0\u{3}bytes_after_fold\0\u{3}keeps_rows\0\u{3}needs_unfold\0\u{3}is_prefetched\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{1}bindings\0\u{3}is_first_death_unconfirmed\0\u{4}\u{3}deadline_elapsed\0\u{4}\u{4}is_rerun\0\u{2}\u{6}stream\0\u{4}<awaits_turn\0\u{4}\u{14}approval_waits\0\u{4}(conversation_token\0\u{4}(folded_bytes\0\u{3}is_folded\0\u{3}foldable_since\0\u{3}bytes_after_fold\0\u{3}keeps_rows\0\u{3}needs_unfold\0\u{3}is_prefetched\0\u{4}n\u{2}taken_by\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2988,6 +3091,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _keepsRows: Bool = false
     var _needsUnfold: Bool = false
     var _isPrefetched: Bool = false
+    var _takenBy: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3078,6 +3182,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _keepsRows = source._keepsRows
       _needsUnfold = source._needsUnfold
       _isPrefetched = source._isPrefetched
+      _takenBy = source._takenBy
     }
   }
 
@@ -3176,6 +3281,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 244: try { try decoder.decodeSingularBoolField(value: &_storage._keepsRows) }()
         case 245: try { try decoder.decodeSingularBoolField(value: &_storage._needsUnfold) }()
         case 246: try { try decoder.decodeSingularBoolField(value: &_storage._isPrefetched) }()
+        case 420: try { try decoder.decodeSingularStringField(value: &_storage._takenBy) }()
         default: break
         }
       }
@@ -3428,6 +3534,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if _storage._isPrefetched != false {
         try visitor.visitSingularBoolField(value: _storage._isPrefetched, fieldNumber: 246)
       }
+      if !_storage._takenBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._takenBy, fieldNumber: 420)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3518,6 +3627,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._keepsRows != rhs_storage._keepsRows {return false}
         if _storage._needsUnfold != rhs_storage._needsUnfold {return false}
         if _storage._isPrefetched != rhs_storage._isPrefetched {return false}
+        if _storage._takenBy != rhs_storage._takenBy {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -520,11 +520,38 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._files = newValue}
   }
 
+  /// Apply sets it for a child, and for a turn that names none (since 14).
+  public var customer: Customer {
+    get {_storage._customer ?? Customer()}
+    set {_uniqueStorage()._customer = newValue}
+  }
+  /// Returns true if `customer` has been explicitly set.
+  public var hasCustomer: Bool {_storage._customer != nil}
+  /// Clears the value of `customer`. Subsequent reads from it will return its default value.
+  public mutating func clearCustomer() {_uniqueStorage()._customer = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A label of the application, within one owner. Exactly one of `user` and `team` is set (since 14).
+public nonisolated struct Customer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var label: String = String()
+
+  public var user: String = String()
+
+  public var team: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// A state of an agent's directory (since 14).
@@ -755,6 +782,12 @@ public nonisolated struct AgentSpec: @unchecked Sendable {
     set {_uniqueStorage()._isModelDefault = newValue}
   }
 
+  /// The agents whose conversations its tasks may use (since 14).
+  public var conversationAgents: [String] {
+    get {_storage._conversationAgents}
+    set {_uniqueStorage()._conversationAgents = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -830,7 +863,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0\u{4}e\u{1}is_turn\0\u{4}\u{14}cancels_at_deadline\0\u{2}R\u{3}tags\0\u{2}(files\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0\u{1}assignee\0\u{4}\u{8}asks_for_budget\0\u{3}own_budget_micro_usd\0\u{4}e\u{1}is_turn\0\u{4}\u{14}cancels_at_deadline\0\u{2}R\u{3}tags\0\u{2}(files\0\u{2}\u{a}customer\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -869,6 +902,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _ownBudgetMicroUsd: UInt64? = nil
     var _tags: [String] = []
     var _files: [FileReference] = []
+    var _customer: Customer? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -915,6 +949,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _ownBudgetMicroUsd = source._ownBudgetMicroUsd
       _tags = source._tags
       _files = source._files
+      _customer = source._customer
     }
   }
 
@@ -969,6 +1004,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 160: try { try decoder.decodeSingularBoolField(value: &_storage._cancelsAtDeadline) }()
         case 370: try { try decoder.decodeRepeatedStringField(value: &_storage._tags) }()
         case 410: try { try decoder.decodeRepeatedMessageField(value: &_storage._files) }()
+        case 420: try { try decoder.decodeSingularMessageField(value: &_storage._customer) }()
         default: break
         }
       }
@@ -1089,6 +1125,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if !_storage._files.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._files, fieldNumber: 410)
       }
+      try { if let v = _storage._customer {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 420)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1135,10 +1174,52 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._ownBudgetMicroUsd != rhs_storage._ownBudgetMicroUsd {return false}
         if _storage._tags != rhs_storage._tags {return false}
         if _storage._files != rhs_storage._files {return false}
+        if _storage._customer != rhs_storage._customer {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Customer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Customer"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}label\0\u{1}user\0\u{1}team\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.label) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.team) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.label.isEmpty {
+      try visitor.visitSingularStringField(value: self.label, fieldNumber: 1)
+    }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
+    }
+    if !self.team.isEmpty {
+      try visitor.visitSingularStringField(value: self.team, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  @_implements(Equatable, ==(_:_:))
+  public static func areEqual(lhs: Customer, rhs: Customer) -> Bool {
+    if lhs.label != rhs.label {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs.team != rhs.team {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1390,7 +1471,7 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0\u{4}~\u{1}is_conversation\0\u{3}idle_seconds\0\u{4}G\u{3}record_days\0\u{4}<is_prompt_default\0\u{3}is_model_default\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0\u{4}~\u{1}is_conversation\0\u{3}idle_seconds\0\u{4}G\u{3}record_days\0\u{4}<is_prompt_default\0\u{3}is_model_default\0\u{4}\u{13}conversation_agents\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1412,6 +1493,7 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _recordDays: UInt32 = 0
     var _isPromptDefault: Bool = false
     var _isModelDefault: Bool = false
+    var _conversationAgents: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1441,6 +1523,7 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _recordDays = source._recordDays
       _isPromptDefault = source._isPromptDefault
       _isModelDefault = source._isModelDefault
+      _conversationAgents = source._conversationAgents
     }
   }
 
@@ -1478,6 +1561,7 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 340: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordDays) }()
         case 400: try { try decoder.decodeSingularBoolField(value: &_storage._isPromptDefault) }()
         case 401: try { try decoder.decodeSingularBoolField(value: &_storage._isModelDefault) }()
+        case 420: try { try decoder.decodeRepeatedStringField(value: &_storage._conversationAgents) }()
         default: break
         }
       }
@@ -1543,6 +1627,9 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if _storage._isModelDefault != false {
         try visitor.visitSingularBoolField(value: _storage._isModelDefault, fieldNumber: 401)
       }
+      if !_storage._conversationAgents.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._conversationAgents, fieldNumber: 420)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1572,6 +1659,7 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._recordDays != rhs_storage._recordDays {return false}
         if _storage._isPromptDefault != rhs_storage._isPromptDefault {return false}
         if _storage._isModelDefault != rhs_storage._isModelDefault {return false}
+        if _storage._conversationAgents != rhs_storage._conversationAgents {return false}
         return true
       }
       if !storagesAreEqual {return false}

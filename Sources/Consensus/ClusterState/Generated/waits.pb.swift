@@ -334,11 +334,23 @@ public nonisolated struct Lineage: Sendable {
   /// Clears the value of `conversation`. Subsequent reads from it will return its default value.
   public mutating func clearConversation() {self._conversation = nil}
 
+  /// Only this many nearest ancestors own the task, so that their erasure deletes it. The others only pay for it.
+  /// Absent for all; 0 for a turn that an agent has sent to a conversation of its choice (since 14).
+  public var owners: UInt32 {
+    get {_owners ?? 0}
+    set {_owners = newValue}
+  }
+  /// Returns true if `owners` has been explicitly set.
+  public var hasOwners: Bool {self._owners != nil}
+  /// Clears the value of `owners`. Subsequent reads from it will return its default value.
+  public mutating func clearOwners() {self._owners = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _conversation: ConversationAddress? = nil
+  fileprivate var _owners: UInt32? = nil
 }
 
 /// One incarnation of a conversation, with the fields of its name.
@@ -724,7 +736,7 @@ nonisolated extension ChildRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lineage"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ancestors\0\u{1}attached\0\u{3}call_digest\0\u{2}Y\u{3}conversation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ancestors\0\u{1}attached\0\u{3}call_digest\0\u{2}Y\u{3}conversation\0\u{2}H\u{3}owners\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -736,6 +748,7 @@ nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.attached) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.callDigest) }()
       case 220: try { try decoder.decodeSingularMessageField(value: &self._conversation) }()
+      case 420: try { try decoder.decodeSingularUInt32Field(value: &self._owners) }()
       default: break
       }
     }
@@ -758,6 +771,9 @@ nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     try { if let v = self._conversation {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
     } }()
+    try { if let v = self._owners {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 420)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -767,6 +783,7 @@ nonisolated extension Lineage: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     if lhs.attached != rhs.attached {return false}
     if lhs.callDigest != rhs.callDigest {return false}
     if lhs._conversation != rhs._conversation {return false}
+    if lhs._owners != rhs._owners {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -220,6 +220,49 @@ public nonisolated enum OnceCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
 }
 
+/// Which conversation gets the turn of a child.
+public nonisolated enum TurnTargetCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+  case origin // = 0
+
+  /// One of the parent's customer, or without a customer if the parent has none.
+  case customer // = 1
+
+  /// One without a customer.
+  case shared // = 2
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .origin
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .origin
+    case 1: self = .customer
+    case 2: self = .shared
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .origin: return 0
+    case .customer: return 1
+    case .shared: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [TurnTargetCode] = [
+    .origin,
+    .customer,
+    .shared,
+  ]
+
+}
+
 public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
   public typealias RawValue = Int
   case unspecified // = 0
@@ -824,6 +867,12 @@ public nonisolated struct CheckpointSaved: @unchecked Sendable {
     set {_uniqueStorage()._cancelledChild = newValue}
   }
 
+  /// The tasks of the steering messages that the value has. Rejected as stale unless all are still offered (since 14).
+  public var takenMessages: [String] {
+    get {_storage._takenMessages}
+    set {_uniqueStorage()._takenMessages = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1124,68 +1173,65 @@ public nonisolated struct StepSuspended: Sendable {
 }
 
 /// Accepts a child task and stores its ID as a checkpoint, unless the name has content already (since 12).
-public nonisolated struct ChildSpawned: @unchecked Sendable {
+public nonisolated struct ChildSpawned: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var holder: StepHolder {
-    get {_storage._holder ?? StepHolder()}
-    set {_uniqueStorage()._holder = newValue}
+    get {_holder ?? StepHolder()}
+    set {_holder = newValue}
   }
   /// Returns true if `holder` has been explicitly set.
-  public var hasHolder: Bool {_storage._holder != nil}
+  public var hasHolder: Bool {self._holder != nil}
   /// Clears the value of `holder`. Subsequent reads from it will return its default value.
-  public mutating func clearHolder() {_uniqueStorage()._holder = nil}
+  public mutating func clearHolder() {self._holder = nil}
 
-  public var name: String {
-    get {_storage._name}
-    set {_uniqueStorage()._name = newValue}
-  }
+  public var name: String = String()
 
-  public var call: String {
-    get {_storage._call}
-    set {_uniqueStorage()._call = newValue}
-  }
+  public var call: String = String()
 
-  public var startedWall: UInt64 {
-    get {_storage._startedWall}
-    set {_uniqueStorage()._startedWall = newValue}
-  }
+  public var startedWall: UInt64 = 0
 
   public var child: ChildRecord {
-    get {_storage._child ?? ChildRecord()}
-    set {_uniqueStorage()._child = newValue}
+    get {_child ?? ChildRecord()}
+    set {_child = newValue}
   }
   /// Returns true if `child` has been explicitly set.
-  public var hasChild: Bool {_storage._child != nil}
+  public var hasChild: Bool {self._child != nil}
   /// Clears the value of `child`. Subsequent reads from it will return its default value.
-  public mutating func clearChild() {_uniqueStorage()._child = nil}
+  public mutating func clearChild() {self._child = nil}
 
   public var spec: TaskSpec {
-    get {_storage._spec ?? TaskSpec()}
-    set {_uniqueStorage()._spec = newValue}
+    get {_spec ?? TaskSpec()}
+    set {_spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {_storage._spec != nil}
+  public var hasSpec: Bool {self._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
+  public mutating func clearSpec() {self._spec = nil}
 
   /// Makes the child a turn of the conversation that its parent descends from (since 13).
   public var turn: TurnRequest {
-    get {_storage._turn ?? TurnRequest()}
-    set {_uniqueStorage()._turn = newValue}
+    get {_turn ?? TurnRequest()}
+    set {_turn = newValue}
   }
   /// Returns true if `turn` has been explicitly set.
-  public var hasTurn: Bool {_storage._turn != nil}
+  public var hasTurn: Bool {self._turn != nil}
   /// Clears the value of `turn`. Subsequent reads from it will return its default value.
-  public mutating func clearTurn() {_uniqueStorage()._turn = nil}
+  public mutating func clearTurn() {self._turn = nil}
+
+  /// (since 14)
+  public var targetCode: TurnTargetCode = .origin
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _holder: StepHolder? = nil
+  fileprivate var _child: ChildRecord? = nil
+  fileprivate var _spec: TaskSpec? = nil
+  fileprivate var _turn: TurnRequest? = nil
 }
 
 /// Table 33, by (tenant, task id, step ordinal, kind, name). Before 12 it is kept until the step is settled.
@@ -1485,6 +1531,10 @@ nonisolated extension CheckpointContentCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension OnceCode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ONCE_CODE_UNSPECIFIED\0\u{1}ONCE_CODE_STARTED\0\u{1}ONCE_CODE_UNKNOWN\0\u{1}ONCE_CODE_SETTLED\0")
+}
+
+nonisolated extension TurnTargetCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0TURN_TARGET_CODE_ORIGIN\0\u{1}TURN_TARGET_CODE_CUSTOMER\0\u{1}TURN_TARGET_CODE_SHARED\0")
 }
 
 nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
@@ -2225,7 +2275,7 @@ nonisolated extension StepHolder: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointSaved"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}value\0\u{1}usage\0\u{1}details\0\u{4}[\u{2}cancelled_child\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}value\0\u{1}usage\0\u{1}details\0\u{4}[\u{2}cancelled_child\0\u{4}D\u{4}taken_messages\0")
 
   fileprivate class _StorageClass {
     var _holder: StepHolder? = nil
@@ -2234,6 +2284,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _usage: StepUsage? = nil
     var _details: CheckpointDetails? = nil
     var _cancelledChild: String = String()
+    var _takenMessages: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2250,6 +2301,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _usage = source._usage
       _details = source._details
       _cancelledChild = source._cancelledChild
+      _takenMessages = source._takenMessages
     }
   }
 
@@ -2274,6 +2326,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
         case 160: try { try decoder.decodeSingularStringField(value: &_storage._cancelledChild) }()
+        case 420: try { try decoder.decodeRepeatedStringField(value: &_storage._takenMessages) }()
         default: break
         }
       }
@@ -2304,6 +2357,9 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if !_storage._cancelledChild.isEmpty {
         try visitor.visitSingularStringField(value: _storage._cancelledChild, fieldNumber: 160)
       }
+      if !_storage._takenMessages.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._takenMessages, fieldNumber: 420)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2320,6 +2376,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._usage != rhs_storage._usage {return false}
         if _storage._details != rhs_storage._details {return false}
         if _storage._cancelledChild != rhs_storage._cancelledChild {return false}
+        if _storage._takenMessages != rhs_storage._takenMessages {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2808,112 +2865,69 @@ nonisolated extension StepSuspended: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ChildSpawned: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ChildSpawned"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}child\0\u{1}spec\0\u{2}V\u{3}turn\0")
-
-  fileprivate class _StorageClass {
-    var _holder: StepHolder? = nil
-    var _name: String = String()
-    var _call: String = String()
-    var _startedWall: UInt64 = 0
-    var _child: ChildRecord? = nil
-    var _spec: TaskSpec? = nil
-    var _turn: TurnRequest? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _holder = source._holder
-      _name = source._name
-      _call = source._call
-      _startedWall = source._startedWall
-      _child = source._child
-      _spec = source._spec
-      _turn = source._turn
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}child\0\u{1}spec\0\u{2}V\u{3}turn\0\u{4}H\u{3}target_code\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._holder) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._call) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._startedWall) }()
-        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._child) }()
-        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
-        case 220: try { try decoder.decodeSingularMessageField(value: &_storage._turn) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.call) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._child) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      case 220: try { try decoder.decodeSingularMessageField(value: &self._turn) }()
+      case 420: try { try decoder.decodeSingularEnumField(value: &self.targetCode) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._holder {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._name.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
-      }
-      if !_storage._call.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._call, fieldNumber: 3)
-      }
-      if _storage._startedWall != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._startedWall, fieldNumber: 4)
-      }
-      try { if let v = _storage._child {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-      } }()
-      try { if let v = _storage._spec {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-      } }()
-      try { if let v = _storage._turn {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._holder {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.call.isEmpty {
+      try visitor.visitSingularStringField(value: self.call, fieldNumber: 3)
+    }
+    if self.startedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 4)
+    }
+    try { if let v = self._child {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._turn {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 220)
+    } }()
+    if self.targetCode != .origin {
+      try visitor.visitSingularEnumField(value: self.targetCode, fieldNumber: 420)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: ChildSpawned, rhs: ChildSpawned) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._holder != rhs_storage._holder {return false}
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._call != rhs_storage._call {return false}
-        if _storage._startedWall != rhs_storage._startedWall {return false}
-        if _storage._child != rhs_storage._child {return false}
-        if _storage._spec != rhs_storage._spec {return false}
-        if _storage._turn != rhs_storage._turn {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._holder != rhs._holder {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.call != rhs.call {return false}
+    if lhs.startedWall != rhs.startedWall {return false}
+    if lhs._child != rhs._child {return false}
+    if lhs._spec != rhs._spec {return false}
+    if lhs._turn != rhs._turn {return false}
+    if lhs.targetCode != rhs.targetCode {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,6 +18,11 @@ public enum DocumentName {
     static let comparison = "comparison"
     /// The collection of the scorers whose comparisons are gone, by task ID. The leader erases them.
     static let orphanedScorer = "orphaned_scorer"
+    /// The collections of the running and of the finished erasures of customers.
+    static let erasure = "erasure"
+    static let erasureReport = "erasure_report"
+    /// The most tasks with which an event is deleted. An event has at most half as many firings.
+    public static let tasksPerEvent = 2_000
     /// The source of task events.
     public static let tasks: String = "tasks"
     /// The collection and the queue of tasks with `run_at`, by task ID.

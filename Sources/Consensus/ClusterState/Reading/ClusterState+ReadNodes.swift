@@ -36,6 +36,7 @@ extension ClusterState {
         var next = nextConversationWork.map { max($0, position.now) }
         if let timer = indexes.timers.first?.time { next = min(timer, next ?? timer) }
         if let expiry = indexes.conversationTokens.due.first?.time { next = min(expiry, next ?? expiry) }
+        if let erasure = nextEventErasure { next = min(erasure, next ?? erasure) }
         if let timeout = nextTimeout { next = min(timeout, next ?? timeout) }
         return next
     }

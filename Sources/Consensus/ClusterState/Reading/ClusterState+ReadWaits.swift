@@ -44,6 +44,11 @@ extension ClusterState {
         indexes.waits.keyHolders.tasks(under: BytesKey([tenant.utf8, spec.keyPermit.utf8])).compactMap { task($0) }
     }
 
+    /// The tasks that wait for an approval while their step keeps its worker, for example to stream.
+    public func activeTasksWithApproval(tenant: String) -> [TaskKey] {
+        indexes.waits.activeWithApproval.from(TaskKey(beforeTasksOf: tenant)).prefix { Bytes.equal($0.tenant, tenant) }
+    }
+
     public func hasUnfinishedDescendants(_ key: TaskKey) -> Bool {
         !indexes.waits.descendants.isEmpty && indexes.waits.descendants.tasks(under: key).contains { _ in true }
     }

@@ -40,7 +40,7 @@ struct DocumentIndex: Sendable {
 
     mutating func insert(_ record: DocumentRecord, at key: BytesKey) {
         if let place = Self.place(of: record, key) { queued.insert(place) }
-        if let attachment = Self.attachment(of: record, key) { attachments.insert(attachment) }
+        for attachment in Self.attachments(of: record, key) { attachments.insert(attachment) }
         guard record.isHistory else {
             let size: UInt64 = Self.size(of: record, key)
             liveBytes += size
@@ -55,7 +55,7 @@ struct DocumentIndex: Sendable {
 
     mutating func remove(_ record: DocumentRecord, at key: BytesKey) {
         if let place = Self.place(of: record, key) { queued.remove(place) }
-        if let attachment = Self.attachment(of: record, key) { attachments.remove(attachment) }
+        for attachment in Self.attachments(of: record, key) { attachments.remove(attachment) }
         guard record.isHistory else {
             let size: UInt64 = Self.size(of: record, key)
             liveBytes -= size
@@ -75,8 +75,8 @@ struct DocumentIndex: Sendable {
         return Place(queue: BytesKey([tenant.utf8, record.queue.utf8]), dueWall: record.queueOrder, document: key)
     }
 
-    private static func attachment(of record: DocumentRecord, _ key: BytesKey) -> Attachment? {
-        guard let tenant = key.tenantAndName?.tenant, let name = key.documentName else { return nil }
+    private static func attachments(of record: DocumentRecord, _ key: BytesKey) -> [Attachment] {
+        guard let tenant = key.tenantAndName?.tenant, let name = key.documentName else { return [] }
         let id: String? =
             switch name.collection {
             case DocumentName.delivery: record.tags.dropFirst(DocumentName.deliveryTaskTag).first
@@ -85,7 +85,8 @@ struct DocumentIndex: Sendable {
             case DocumentName.comparison: record.tags.first
             default: nil
             }
-        return id.flatMap { TaskKey(tenant: tenant, id: $0) }.map { Attachment(task: $0, document: key) }
+        let ids = record.taskIds + [id].compactMap(\.self)
+        return ids.compactMap { TaskKey(tenant: tenant, id: $0) }.map { Attachment(task: $0, document: key) }
     }
 
     private static func integration(of record: DocumentRecord, _ key: BytesKey) -> BytesKey? {

@@ -34,6 +34,8 @@ struct WaitIndex: Sendable {
     private(set) var tokenReserving = OrderedSet<Entry<UInt64>>()
     /// By the permit of the concurrency key that the task holds.
     private(set) var keyHolders = OrderedSet<Entry<BytesKey>>()
+    /// The tasks that have an open approval, although their status is not `waitingApproval`.
+    private(set) var activeWithApproval = OrderedSet<TaskKey>()
     private(set) var suspendedSteps = 0
 
     mutating func taskChanged(_ key: TaskKey, from old: TaskRecord?, to new: TaskRecord?) {
@@ -45,6 +47,8 @@ struct WaitIndex: Sendable {
             countdowns.move(key, from: before.map(\.dueElapsed).min(), to: after.map(\.dueElapsed).min())
             countdownLimits.move(key, from: before.map(\.latestAt).min(), to: after.map(\.latestAt).min())
         }
+        if old?.isActiveWithApproval == true { activeWithApproval.remove(key) }
+        if new?.isActiveWithApproval == true { activeWithApproval.insert(key) }
         deadlines.move(key, from: old?.runningDeadline, to: new?.runningDeadline)
         keyHolders.move(key, from: old?.keyPermit(of: key), to: new?.keyPermit(of: key))
         conversationDescendants.move(key, from: old?.openConversation, to: new?.openConversation)
@@ -97,6 +101,10 @@ extension TaskRecord {
         hasLineage && lineage.hasConversation && !status.isTerminal ? lineage.conversation.incarnation : nil
     }
 
+    fileprivate var isActiveWithApproval: Bool {
+        !approvalWaits.isEmpty && status != .waitingApproval && !status.isTerminal
+    }
+
     fileprivate var spendingToken: UInt64? { conversationToken == 0 || status.isTerminal ? nil : conversationToken }
     fileprivate var sendingToken: UInt64? { hasLineage ? nil : spendingToken }
     fileprivate var reservingToken: UInt64? { allReservations.isEmpty ? nil : spendingToken }
@@ -130,7 +138,7 @@ extension Lineage {
 
     func isValid(_ limits: Limits) -> Bool {
         ancestors.count <= limits.ancestors && attached <= ancestors.count && callDigest.count <= Self.callDigestBytes
-            && ancestors.allSatisfy { $0.utf8.count <= limits.identifierBytes }
+            && owners <= ancestors.count && ancestors.allSatisfy { $0.utf8.count <= limits.identifierBytes }
             && Set(ancestors.map { Array($0.utf8) }).count == ancestors.count
     }
 }

@@ -42,11 +42,15 @@ extension Automation {
         var document = first
         guard var entry = EventEntry(document) else { return .later }
         /// False if the event has changed meanwhile, or automation was paused.
-        func save(_ effects: Transaction = Transaction(), due: Wall? = nil, act: Act? = nil)
+        /// - Parameter carrier: a task whose deletion must delete the event too.
+        func save(_ effects: Transaction = Transaction(), due: Wall? = nil, act: Act? = nil, carrier: String? = nil)
             async throws(AutomationError) -> Bool
         {
             var (transaction, record) = (effects, document.record)
             (record.body, record.dueWall) = (DocumentRecord(entry).body, due ?? record.dueWall)
+            if let task = carrier, log.state.supportsChats, !record.taskIds.contains(task) {
+                record.taskIds.append(task)
+            }
             transaction.put(record, in: .event, document.id, if: .as(document))
             transaction.requireRunning()
             guard try await log.commit(transaction, act: act), let stored = log.state.document(.event, document.id),
@@ -96,7 +100,10 @@ extension Automation {
                         }
                         waiting?.unmark(in: &transaction)
                         entry.firings.append(firing)
-                        guard try await save(transaction, act: act) else { return .now }
+                        let isPersonal =
+                            ConversationTemplate(rule) != nil || rule.definition["task"]?["customer"] != nil
+                        let carrier = isPersonal && document.taskEvent == nil ? firing.taskID : nil
+                        guard try await save(transaction, act: act, carrier: carrier) else { return .now }
                         report(firing, of: rule)
                     } catch {
                         throttle.refund(rule)

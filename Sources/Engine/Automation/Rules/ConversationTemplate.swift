@@ -4,9 +4,9 @@ import Integrations
 import JSON
 import SwiftProtobuf
 
-/// The message that a rule sends to a conversation. An event fills in the key and the value, and nothing else.
+/// The message that a rule sends to a conversation. An event fills in the key, the value and the customer, and nothing else.
 struct ConversationTemplate {
-    private static let templated = ["key", "value"]
+    private static let templated = ["key", "value", "customer"]
 
     private let template: JSONValue
     private let owner: Owner
@@ -38,7 +38,7 @@ struct ConversationTemplate {
         for (name, value) in template.members where !Self.templated.contains(name) && Template.hasPlaceholders(value) {
             faults.append(FieldFault("conversation.\(name)", "cannot be a template"))
         }
-        if template["if_busy"] == "reject" {
+        if template["if_busy"] == "reject" || template["if_busy"] == "steer" {
             faults.append(FieldFault("conversation.if_busy", "must be queue or interrupt"))
         }
         return faults
@@ -52,16 +52,22 @@ struct ConversationTemplate {
     func prepare(with context: JSONValue, _ owners: Owners, _ intake: any TaskIntake) async throws(AutomationError)
         -> SubmitTask
     {
-        // Otherwise all events that lack the value would share one conversation.
-        for path in Template.paths(in: .string(keyTemplate))
-        where Template.text(of: Template.value(at: path, in: context)).isEmpty {
-            throw .invalid("conversation.key", "the event has no value for {{\(path)}}")
+        // Otherwise all events that lack the value would share one conversation or customer.
+        for field in ["key", "customer"] {
+            for path in Template.paths(in: template[field] ?? .null)
+            where Template.text(of: Template.value(at: path, in: context)).isEmpty {
+                throw .invalid("conversation.\(field)", "the event has no value for {{\(path)}}")
+            }
         }
         let key = key(with: context)
         guard key.utf8.count <= ConversationLimits.keyBytes, !key.utf8.contains(0) else {
             throw .invalid("conversation.key", "must be 1 to \(ConversationLimits.keyBytes) bytes long, without U+0000")
         }
-        return try await prepare(Template.render(template, with: context), key: key, owners, intake)
+        var fields = Template.render(template, with: context)
+        if let customer = template["customer"]?.stringValue {
+            fields = fields.merging(["customer": .string(Template.renderText(customer, with: context))])
+        }
+        return try await prepare(fields, key: key, owners, intake)
     }
 
     private func prepare(_ fields: JSONValue, key: String, _ owners: Owners, _ intake: any TaskIntake)

@@ -49,6 +49,7 @@ final class ClusterMachine: ReplicatedStateMachine {
     }
 
     var clusterTimeMicroseconds: UInt64 { state.now.microseconds }
+    var lastErasureIndex: LogIndex { LogIndex(state.lastErasureIndex) }
     var progress: UInt64 { appliedEntries.load(ordering: .relaxed) }
 
     /// That of this run of the node.

@@ -52,10 +52,11 @@ extension ClusterState {
         let teams = user(tenant: key.tenant, name: account.principal)?.record.spec.allTeams ?? []
         let chargesTaskTeam = !spec.team.isEmpty && (grant.startedBy.isEmpty || teams.contains(spec.team))
         let lease = task.record.job(ofStep: ordinal)?.lease ?? Lease()
-        let step = Attribution.Step(
+        var step = Attribution.Step(
             taskID: key.id, agent: spec.steps[Int(ordinal)].agent,
             workerKeyID: current(lease.grant.apiKey), version: lease.version.isEmpty ? nil : lease.version,
             conversationID: key.conversationID(incarnation: incarnation(ofTask: key, spec)))
+        if spec.hasCustomer { step.customer = keyedDigest(ofLabel: spec.customer.label, tenant: key.tenant) }
         account.attribution = attribution(
             tenant: key.tenant, keyID: account.keyID, teams: teams, requestedTeam: chargesTaskTeam ? spec.team : nil,
             tags: tags, step: step)

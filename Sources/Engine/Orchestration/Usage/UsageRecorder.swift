@@ -77,6 +77,7 @@ extension UsageCall {
             series.version = attribution.step?.version ?? ""
             series.tags = attribution.tags
             taskID = attribution.step?.taskID
+            customer = attribution.step?.customer ?? ""
         }
         latencyMilliseconds = Int64(record.latency / .milliseconds(1))
         providerRequestID = record.requestID ?? ""

@@ -53,6 +53,10 @@ extension Command.OneOf_Body {
         case .stepDecided(let command): "task/\(command.taskID)/\(command.stepID)"
         case .deadLetterPurged(let command): "task/\(command.taskID)"
         case .conversationDeleted(let command): "conversation/\(command.name.digest)"
+        // Apply names these two, and the conversations of the other commands, by a keyed digest.
+        case .conversationChanged: "conversation"
+        case .customerErasureStarted: "customer"
+        case .digestKeyCreated, .customerErasureReported: ""
         case .conversationLossAccepted(let command):
             command.hasName ? "conversation/\(command.name.digest)" : "conversations"
         case .conversationArchiveOpened, .conversationsStored, .conversationLoaded, .conversationRequested,

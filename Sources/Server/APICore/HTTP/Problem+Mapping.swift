@@ -158,6 +158,7 @@ extension Problem {
         case .conversation(.notLoaded): self.init(.storeUnavailable, ConversationRefusal.notLoaded.explanation)
         case .noDeadLetter: self.init(.notFound, "dead letter not found for this task")
         case .conversation(.tokenEnded): self.init(AccessRefusal.expired)
+        case .conversation(.tokenCannotSteer): self.init(.forbidden, ConversationRefusal.tokenCannotSteer.explanation)
         case .conversation(.tokenSpent): self.init(.insufficientQuota, ConversationRefusal.tokenSpent.explanation)
         case .conversation(let refusal) where refusal == .tokenTooFast || refusal == .tokenQueueFull:
             self.init(.rateLimited, refusal.explanation)

@@ -17,7 +17,9 @@ extension ConversationReader {
     ) async throws(Problem) -> Page {
         let state = try await wait(from: state) { $0.isConversationArchiveReady }
         var entries: [(position: ConversationPosition, record: ConversationRecord?)] =
-            state.conversations(tenant: filter.tenant, from: start, limit: limit + 1, where: filter.includes)
+            state.conversations(tenant: filter.tenant, matching: filter.search, from: start, limit: limit + 1) {
+                filter.includes($0, in: state)
+            }
             .map { (ConversationPosition($0), $0) }
         var next = start
         while state.hasArchivedConversations {

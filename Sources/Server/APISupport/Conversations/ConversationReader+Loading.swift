@@ -76,7 +76,8 @@ extension ConversationReader {
         return try await query(in: state) { try await $0.turnTasks(of: digest, before: end, in: state) } ?? []
     }
 
-    private func load(_ name: ConversationName, tenant: String) async throws(Problem) -> FoundConversation {
+    /// Brings a conversation into the state, where it stays for a moment.
+    package func load(_ name: ConversationName, tenant: String) async throws(Problem) -> FoundConversation {
         try await request(.with { $0.name = name }, tenant: tenant)
         let state = try await wait(from: cluster.state) { state in
             state.conversation(named: name, tenant: tenant).map(state.awaitsLoad) != true

@@ -126,7 +126,7 @@ package struct ConversationReader: RequestHandler {
         while true {
             let end = all.last.map { UInt64($0.number) } ?? numbers.upperBound
             let page = try await turns(of: found, from: numbers.lowerBound, before: end, limit: numbers.count)
-            guard !page.isEmpty else { return all.reversed().filter { $0.status != nil } }
+            guard !page.isEmpty else { return all.reversed().filter { $0.status != nil && $0.takenBy.isEmpty } }
             for turn in page {
                 all.append(try await Problem.reporting { try await found.state.loadCheckpoints(of: turn) })
             }

@@ -2,6 +2,7 @@ package import APICore
 package import Access
 import AgentRuntime
 package import ClusterState
+import FoundationEssentials
 import JSON
 import Orchestration
 import SwiftProtobuf
@@ -60,13 +61,13 @@ extension TaskSubmission {
     func turnSubmission(_ call: Call, to name: ConversationName) async throws(Problem) -> SubmitTask {
         let agent = try await conversationAgent(name.agent, call)
         let known = TurnDraft.shape.names + Self.turnFields
-        let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
+        let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value", "context"])
         var request = try turnRequest(body, call)
         request.name = name
         try await require(.executeTasks, for: "a message continues a conversation", call)
         if request.ifBusyCode == .interrupt { try await require(.cancelTasks, for: "if_busy is interrupt", call) }
         var task = TaskRequest(members: body.members(named: Self.turnFields), in: call.body)
-        task.isTurn = true
+        task.conversation = name
         task.defaultTitle = "Message to \(name.agent)"
         task.taskType = agent.taskTypes.first ?? name.agent
         task.agent = AgentID(rawValue: name.agent)
@@ -74,6 +75,9 @@ extension TaskSubmission {
         if name.user != call.caller.name { task.team = name.team }
         var command = try await submission(of: task, call).command
         command.turn = request
+        if let customer = cluster.state.conversationToken(request.token)?.spec.ownedCustomer {
+            command.spec.customer = customer
+        }
         return command
     }
 
@@ -89,6 +93,18 @@ extension TaskSubmission {
         TurnDraft.shape.read(body.members(named: TurnDraft.shape.names), into: &draft)
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
         draft.request.message = Payload(bytes: call.body[value.range])
+        if let context = body["context"], !context.isNull {
+            guard context.range.count <= ConversationLimits.contextBytes else {
+                throw Problem(
+                    .tooLarge,
+                    "context has \(context.range.count) bytes; the limit is \(ConversationLimits.contextBytes)")
+            }
+            try cluster.state.require(version: ClusterState.chatsSince, for: "context")
+            draft.request.context = Data(call.body[context.range])
+        }
+        if draft.request.ifBusyCode == .steer {
+            try cluster.state.require(version: ClusterState.chatsSince, for: "steer")
+        }
         draft.request.token = call.caller.conversationToken ?? 0
         return draft.request
     }

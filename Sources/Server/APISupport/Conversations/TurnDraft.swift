@@ -8,12 +8,13 @@ struct TurnDraft: RequestDraft {
     private(set) var problems: [FieldProblem] = []
 
     static let shape = RequestShape<TurnDraft>([
-        // `TaskSubmission` keeps the bytes of the value as the sender wrote them.
+        // `TaskSubmission` keeps the bytes of the value and the context as the sender wrote them.
         .custom("value", Schemas.anything) { _, _ in },
-        .choice("if_busy", ["queue": IfBusyCode.queue, "reject": .reject, "interrupt": .interrupt]) {
+        .custom("context", Schemas.anything) { _, _ in },
+        .choice("if_busy", ["queue": IfBusyCode.queue, "reject": .reject, "interrupt": .interrupt, "steer": .steer]) {
             $0.request.ifBusyCode = $1
         }
-        .documented(as: Schemas.word(["interrupt", "queue", "reject"])),
+        .documented(as: Schemas.word(["interrupt", "queue", "reject", "steer"])),
         .boolean("public") { $0.request.isPublic = $1 }.described("Conversation tokens may read the turn."),
     ])
 

@@ -61,12 +61,18 @@ package struct ChildSubmission: Sendable {
         guard lineage.hasConversation, !job.task.spec.isTurn else {
             throw .invalid("message", "only a child of a turn, or its descendant, can send to the conversation")
         }
+        return try await prepare(turn: message, to: lineage.conversation.name, of: call, under: job)
+    }
+
+    func prepare(turn message: JSONNode, to name: ConversationName, of call: Call, under job: JobView)
+        async throws(Problem) -> (task: SubmitTask, call: Call)
+    {
         let request = try self.request(Array(call.body[message.range]), in: "message", under: job)
         let body = try JSONNode.object(request.body, fields: Self.reportFields, submission.limits, opaque: ["value"])
         var child: SubmitTask
         do throws(Problem) {
             _ = try await authorizer.guarded(TaskSubmission.route).handler(request)
-            child = try await submission.authorizedTurn(request, to: lineage.conversation.name)
+            child = try await submission.authorizedTurn(request, to: name)
         } catch {
             guard error.code == .forbidden || error.code == .notFound else { throw error }
             throw .invalid("message", error.detail ?? "is not allowed")
@@ -76,7 +82,7 @@ package struct ChildSubmission: Sendable {
         return (child, request)
     }
 
-    private func request(_ body: [UInt8], in field: String, under job: JobView) throws(Problem) -> Call {
+    func request(_ body: [UInt8], in field: String, under job: JobView) throws(Problem) -> Call {
         guard var user = accounts.principal(of: job.task.grant), user.may(.createTasks) else {
             throw .invalid(
                 field, "the user \(job.task.grant.user) has no account, or may not create tasks with the parent's key")

@@ -56,6 +56,7 @@ extension TaskDraft: RequestDraft {
             .custom("tags", Schemas.set(of: tag, 0...TaskTags.maximumCount)) { $0.tags($1) },
             .text("baseline_file", bytes: identifierBytes) { $0.baseline("baseline_file", $1) },
             .custom("files", fileList) { $0.files($1) },
+            .text("customer", bytes: 1...Customer.labelBytes) { $0.customer($1) }.documented(as: Schemas.customer),
         ])
     }
 
@@ -154,6 +155,12 @@ extension TaskDraft: RequestDraft {
             }
             if !spec.files.contains(where: { $0.id == name }) { spec.files.append(.with { $0.id = name }) }
         }
+    }
+
+    /// `TaskSubmission` adds the owner.
+    private mutating func customer(_ label: String) {
+        guard Customer.isValid(label: label) else { return refuse("customer", Customer.expectation) }
+        spec.customer.label = label
     }
 
     private mutating func tags(_ value: JSONNode) {

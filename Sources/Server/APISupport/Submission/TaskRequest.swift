@@ -16,7 +16,8 @@ struct TaskRequest {
     var agent: AgentID?
     /// The task's team, if the sender has no such field. An empty name means no team.
     var team: String?
-    var isTurn = false
+    /// Set for a turn.
+    var conversation: ConversationName?
     /// For a child task, what the agent of its parent may use.
     var parentScope: TeamScope?
 

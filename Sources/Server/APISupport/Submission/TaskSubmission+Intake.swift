@@ -37,7 +37,7 @@ extension TaskSubmission: TaskIntake {
         let span = context.tracer?.startRequest("prepare_task", trace: call.trace, caller: nil, since: .zero)
         call.trace = span?.trace ?? call.trace
         do throws(Problem) {
-            let known = ["value", "if_busy"] + Self.senderFields
+            let known = ["value", "if_busy", "customer"] + Self.senderFields
             _ = try JSONNode.object(call.body, fields: known, limits, opaque: ["value"])
             let turn = try await authorizedTurn(call, to: name)
             span?.end(errorType: nil)

@@ -21,7 +21,7 @@ package final class TaskSubmission: RequestHandler {
     package let fileAccess: FileAccess
     let automation: Automation
     let allowsSecretFiles: Bool
-    private let commands: TaskCommands
+    let commands: TaskCommands
     let catalog: AgentCatalog
     private let shape: RequestShape<TaskDraft>
     private let learner: Learner
@@ -71,6 +71,14 @@ package final class TaskSubmission: RequestHandler {
         _ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName? = nil,
         messageKey: UInt64 = 0
     ) async throws(Problem) -> TaskCommands.Accepted {
+        try await submit(call, under: idempotency, to: conversation, from: TurnOrigin(messageKey: messageKey))
+    }
+
+    func submit(
+        _ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName?, from origin: TurnOrigin
+    )
+        async throws(Problem) -> TaskCommands.Accepted
+    {
         let submissions = commands.submissions
         // A repeated request takes no room, and gets its first outcome under any load.
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
@@ -88,20 +96,20 @@ package final class TaskSubmission: RequestHandler {
             throw problem
         }
         defer { if isGated { submissions.leave() } }
-        return try await checkAndPropose(call, under: idempotency, to: conversation, messageKey: messageKey)
+        return try await checkAndPropose(call, under: idempotency, to: conversation, from: origin)
     }
 
     /// Not inlined, so that a rejected submission does not allocate this large async frame.
     @inline(never)
     private func checkAndPropose(
-        _ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName?, messageKey: UInt64
+        _ call: Call, under idempotency: IdempotencyKey?, to conversation: ConversationName?, from origin: TurnOrigin
     ) async throws(Problem) -> TaskCommands.Accepted {
         var submission: SubmitTask
         var changes = FileChanges()
         do throws(Problem) {
             if let conversation {
                 submission = try await turnSubmission(call, to: conversation)
-                submission.turn.messageKey = messageKey
+                origin.apply(to: &submission)
             } else {
                 submission = try await self.submission(call).command
             }
@@ -137,8 +145,9 @@ package final class TaskSubmission: RequestHandler {
     ) {
         let draft = try await draft(request, call, seed: .random(in: 1 ... .max))
         var spec = draft.spec
-        if request.isTurn { spec.isTurn = true } else { try refuseConversationAgents(in: spec, call) }
+        if request.conversation != nil { spec.isTurn = true } else { try refuseConversationAgents(in: spec, call) }
         spec.team = try team(of: request, call)
+        try await resolveCustomer(in: &spec, of: request, call)
         spec.apiKey = call.caller.grant(in: cluster.state).apiKey
         spec.separatesConcurrency = !spec.concurrencyKey.isEmpty && cluster.state.settings.separatesTeams
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }

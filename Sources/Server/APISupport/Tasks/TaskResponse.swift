@@ -102,6 +102,9 @@ package struct TaskResponse {
         .integer("children") { $0.children },
         .dollars("children_cost_usd") { $0.descendantCostMicroUSD }
             .described("Of all descendants. It is not part of cost_usd."),
+        .string("customer") { $0.customer?.label ?? "" }.only { $0.customer != nil },
+        .string("taken_by") { $0.takenBy ?? "" }.only { $0.takenBy != nil }
+            .described("For a steering message: the turn that has taken it, and that has the result."),
     ])
 
     private func writeStepResults(to json: inout JSONWriter) {

@@ -22,7 +22,7 @@ struct AgentDraft: RequestDraft {
 
     private static let overridable = ["prompt", "model"]
     private static let workerFields = [
-        "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation", "idle_seconds", "record_days",
+        "child_task_types", "conversation_agents", "cancel_grace_seconds", "replay_model_calls", "conversation", "idle_seconds", "record_days",
         "overrides",
     ]
 
@@ -48,6 +48,7 @@ struct AgentDraft: RequestDraft {
                 refuse(field, "applies only to an agent with a queue")
             }
             spec.childTaskTypes = []
+            spec.conversationAgents = []
             spec.cancelGraceSeconds = 0
             spec.replayModelCalls = false
             spec.recordDays = 0
@@ -111,6 +112,11 @@ struct AgentDraft: RequestDraft {
                 $0.spec.childTaskTypes =
                     JSONValue($1) == [] ? [] : $0.taskTypes("child_task_types", $1, limit: childTypes)
             },
+            .custom("conversation_agents", Schemas.set(of: taskType, 0...childTypes)) {
+                $0.spec.conversationAgents =
+                    JSONValue($1) == [] ? [] : $0.taskTypes("conversation_agents", $1, limit: childTypes)
+            }
+            .described("The agents whose conversations its tasks may read and send to."),
             .integer("cancel_grace_seconds", 0...Int(Limits.version1.cancelGraceSeconds)) {
                 $0.spec.cancelGraceSeconds = UInt32($1)
             },

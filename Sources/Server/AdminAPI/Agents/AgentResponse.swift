@@ -52,6 +52,7 @@ struct AgentResponse {
 
     private static let storedShape = ResponseShape<AgentRecord>([
         .strings("child_task_types") { $0.spec.childTaskTypes },
+        .strings("conversation_agents") { $0.spec.conversationAgents },
         .integer("cancel_grace_seconds") { $0.spec.cancelGraceSeconds },
         .boolean("replay_model_calls") { $0.spec.replayModelCalls },
         .integer("record_days") { $0.spec.recordDays },

@@ -28,7 +28,8 @@ extension AgentRoutes {
         return page.answer("agents", from: state, to: call) { json, agent in
             switch agent {
             case .builtIn(let agent): AgentResponse.shape.write(AgentResponse(agent: agent), to: &json)
-            case .made(let view): AgentResponse.shape.write(AgentResponse(agent: declaration(view), stored: view.record), to: &json)
+            case .made(let view):
+                AgentResponse.shape.write(AgentResponse(agent: declaration(view), stored: view.record), to: &json)
             }
         }
     }
@@ -159,6 +160,9 @@ extension AgentRoutes {
             try cluster.state.require(version: ClusterState.conversationsSince, for: "an agent with conversations")
         }
         if spec.recordDays > 0 { try cluster.state.require(version: ClusterState.backtestsSince, for: "record_days") }
+        if !spec.conversationAgents.isEmpty {
+            try cluster.state.require(version: ClusterState.chatsSince, for: "conversation_agents")
+        }
         if spec.hasDurabilityFields {
             try cluster.state.require(
                 version: ClusterState.journalSince, for: "child_task_types, cancel_grace_seconds or replay_model_calls")

@@ -69,7 +69,7 @@ struct ClusterSetting: Sendable {
             "How long a finished task stays in memory, within the size limit."),
         .init(
             "tombstone_milliseconds", .long(\.tombstoneMilliseconds),
-            "How long the tombstone (final status) of an evicted task is kept."),
+            "How long the tombstone (final status) of an evicted task is kept, and at most the events of a deleted one."),
         .init("tombstone_limit", .long(\.tombstoneLimit), "Maximum number of tombstones."),
         .init("idempotency_milliseconds", .long(\.idempotencyMilliseconds), "How long an Idempotency-Key is retained."),
         .init("idempotency_limit", .long(\.idempotencyLimit), "Maximum number of retained idempotency keys."),

@@ -37,7 +37,8 @@ package struct UploadRoutes: RouteGroup, RequestHandler {
         return [
             Route(
                 method: .post, path: "/api/v1/uploads", access: access, operation: "create_upload",
-                summary: "Store the request body as a file that tasks can name as upload:ID.", query: [name],
+                summary: "Store the request body as a file that tasks can name as upload:ID.",
+                query: [name, .customerOfFile, .teamOfCustomer],
                 body: .stream, responses: [.init(201, "The upload.", schema: "Upload")], handler: create),
             Route(
                 method: .get, path: "/api/v1/uploads", access: access, operation: "list_uploads",
@@ -61,12 +62,14 @@ package struct UploadRoutes: RouteGroup, RequestHandler {
         }
         let body = try call.fileBody()
         let (files, caller) = (try cluster.state.require(files), call.caller)
+        let customer = try await customerOfFile(call)
         let length = call.header(.contentLength).flatMap { Int($0) } ?? 0
         let file = try await Problem.offLoop {
             try await body.read { next in
                 var isEmpty = true
                 return try await files.write(
-                    .upload, name: name, tenant: caller.tenant, owner: caller.name, expectedBytes: length
+                    .upload, name: name, tenant: caller.tenant, owner: caller.name, customer: customer,
+                    expectedBytes: length
                 ) {
                     let piece = try await next()
                     if piece == nil, isEmpty { throw Problem.invalid("body", "is empty") }

@@ -30,7 +30,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
             QueryParameter("to", "Only calls that ended before this time.", Schemas.time),
         ]
         let filters =
-            range
+            range + [.customerFilter]
             + UsageAttribute.allCases.map {
                 QueryParameter($0.rawValue, "Only calls with this \($0.rawValue).", Schemas.filled)
             }
@@ -197,6 +197,10 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
         }
         if call.query["version"] != nil || call.query["group_by"] == "version", !cluster.state.supportsWorkerVersions {
             throw Problem(.notReady, "usage by version is available once all nodes have been upgraded")
+        }
+        if let label = try call.customerLabel() {
+            try await requireCustomers()
+            query.customer = cluster.state.keyedDigest(ofLabel: label, tenant: call.tenant) ?? ""
         }
         if !call.caller.seesAllUsage { query.scope = TeamScope(user: call.caller.name, teams: call.caller.teams) }
         query.hiddenUsers = try await database.hiddenCreators(call)

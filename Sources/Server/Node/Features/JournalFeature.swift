@@ -54,6 +54,7 @@ struct JournalFeature: NodeFeature {
                 files: node.files),
             ResumeRoute(api.context, commands: api.commands, journal: journal),
             ConversationRoutes(api.context, submission: api.submission, journal: journal),
+            CustomerRoutes(api.context, submission: api.submission),
         ]
         let restorer = journal.store.map {
             CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)
@@ -76,6 +77,10 @@ struct JournalFeature: NodeFeature {
             ConversationArchiver(cluster: node.cluster, store: store, registry: node.registry, logger: node.logger)
                 .duty,
             ErasedTaskCopies(tasks: api.tasks, files: node.files).duty,
+            CustomerEraser(
+                cluster: node.cluster, files: node.files, store: store, maintenance: node.stores?.maintenance,
+                registry: node.registry
+            ).duty,
         ] + (sweeper?.duties ?? [])
     }
 }

@@ -8,12 +8,14 @@ import Telemetry
 struct ConversationResponse {
     let record: ConversationRecord
     let isLost: Bool
+    let status: ConversationStatus
     /// The redacted JSON of the agent's state. A summary does not have it.
     let state: [UInt8]?
 
     init(_ conversation: FoundConversation, state: [UInt8]? = nil) {
         record = conversation.record
         isLost = conversation.isLost
+        status = conversation.state.status(of: record)
         self.state = state
     }
 
@@ -22,6 +24,10 @@ struct ConversationResponse {
         .string("key") { $0.record.name.key },
         .stringOrNull("user") { $0.record.name.user },
         .stringOrNull("team") { $0.record.name.team },
+        .stringOrNull("customer") { $0.record.customer },
+        .string("status") { $0.status.rawValue }.documented(
+            as: Schemas.word(ConversationStatus.allCases.map(\.rawValue))),
+        .string("revision") { String($0.record.revision) }.described("Changes with each turn; a change must name it."),
         .integer("turns") { $0.record.lastTurn },
         .integer("queued_turns") { $0.record.openTurnCount }.described("The turns that are running or queued."),
         .integer("history_length") { $0.record.historyLength },
@@ -40,6 +46,8 @@ struct TurnResponse {
     let message: [UInt8]
     /// The redacted JSON of the references.
     let files: [UInt8]
+    /// Redacted JSON; nil without a context.
+    let context: [UInt8]?
 
     static let shape = ResponseShape<Self>([
         .integer("number") { $0.turn.number },
@@ -47,6 +55,10 @@ struct TurnResponse {
         .string("sender") { $0.turn.sender },
         .json("message", Schemas.anything) { $0.message[...] },
         .json("files", Schemas.files) { $0.files[...] },
+        .json("context", Schemas.anything) { $0.context?[...] },
+        .nullableString("status") { $0.turn.status?.name }.described("Null until the turn has finished."),
+        .stringOrNull("taken_by") { $0.turn.takenBy }.described("The turn that has taken this steering message."),
+        .stringOrNull("retries") { $0.turn.retries }.described("The turn that this one repeats."),
         .time("created_at") { WallTime(unsigned: $0.turn.createdWall) },
     ])
 }

@@ -2,6 +2,7 @@ import APICore
 import APISupport
 import Access
 import ClusterState
+import FoundationEssentials
 import HTTPTypes
 import JSON
 import Orchestration
@@ -31,7 +32,11 @@ extension ConversationRoutes {
         guard try await files.mayRead(owner, call) else {
             throw Problem(.forbidden, "the permissions task:execute and task:read are required")
         }
-        return try await files.receive(call, at: FileDestination(owner, tenant: call.tenant, user: call.caller.name))
+        var destination = FileDestination(owner, tenant: call.tenant, user: call.caller.name)
+        destination.customer = try await customerOfFile(call, in: name)
+        // The erasure of another customer must not delete a file of this conversation.
+        _ = try await submission.customer(destination.customer?.label, of: name, call)
+        return try await files.receive(call, at: destination)
     }
 
     func readConversation(_ call: Call) async throws(Problem) -> Answer {
@@ -71,8 +76,10 @@ extension ConversationRoutes {
         for turn in turns where bytes < Self.turnPageBytes {
             let message = try await state.bytes(of: turn.message)
             let files = privacy.redacted(json: turn.files.json.written())
-            shown.append(TurnResponse(turn: turn, message: privacy.redacted(json: message), files: files))
-            bytes += message.count
+            let context = turn.context.isEmpty ? nil : privacy.redacted(json: [UInt8](turn.context))
+            shown.append(
+                TurnResponse(turn: turn, message: privacy.redacted(json: message), files: files, context: context))
+            bytes += message.count + turn.context.count
         }
         return .json { json in
             json.name("turns")
@@ -101,6 +108,7 @@ extension ConversationRoutes {
         var erasure = TasksErased()
         erasure.requestedBy = call.caller.name
         erasure.taskIds = try await reader.evictedTurnTasks(of: command.name, tenant: call.tenant, in: cluster.state)
+        try await createDigestKey()
         _ = try await commit(.conversationDeleted(command), for: call)
         if !erasure.taskIds.isEmpty {
             // The leader erases them too, a moment after the response.
@@ -112,6 +120,7 @@ extension ConversationRoutes {
     func acceptLoss(_ call: Call) async throws(Problem) -> Answer {
         let name = try await authorizedName(call, for: Self.reading)
         guard try await reader.exists(name, tenant: call.tenant, in: newest()) else { throw Self.missing }
+        try await createDigestKey()
         return try await commit(.conversationLossAccepted(reader.acceptance(of: name, tenant: call.tenant)), for: call)
     }
 
@@ -144,7 +153,7 @@ extension ConversationRoutes {
         return nothing()
     }
 
-    private func outcome(of body: Command.OneOf_Body, for call: Call) async throws(Problem) -> Outcome {
+    func outcome(of body: Command.OneOf_Body, for call: Call) async throws(Problem) -> Outcome {
         let outcome: Outcome
         do throws(RequestError) {
             outcome = try await propose(body, for: call)
@@ -162,8 +171,7 @@ extension ConversationRoutes {
             throw .badRequest("cursor", "is not a cursor returned by this API")
         }
         let caller = call.caller
-        var filter = ConversationFilter(tenant: caller.tenant)
-        if let agent = call.query["agent"], !agent.isEmpty { filter.agent = agent }
+        var filter = try requestedFilter(call)
         filter.owners = caller.reachesAllTasks ? caller.scope : TeamScope(user: caller.name, teams: [])
         // No conversation has an empty owner.
         if !caller.may(.readTasks) { filter.owners = TeamScope(user: "", teams: []) }
@@ -190,6 +198,24 @@ extension ConversationRoutes {
         return answer
     }
 
+    private func requestedFilter(_ call: Call) throws(Problem) -> ConversationFilter {
+        var filter = ConversationFilter(tenant: call.tenant)
+        if let agent = call.query["agent"], !agent.isEmpty { filter.agent = agent }
+        if call.query["team"] != nil || call.query["user"] != nil {
+            filter.owner = try call.conversationOwner().ownership
+        }
+        filter.key = try call.query["key"].map(Self.checked)
+        filter.customer = try call.customerLabel()
+        if let status = call.query["status"] {
+            filter.status = Self.listedStatuses.first { $0.rawValue == status }
+            guard filter.status != nil else { throw .badRequest("status", "must be failed or waiting_approval") }
+        }
+        if filter.customer != nil || filter.status == .failed {
+            try cluster.state.require(version: ClusterState.chatsSince, for: "a list by customer or by failure")
+        }
+        return filter
+    }
+
     /// The redacted message. Nil if the task is no turn, or if the caller may not read its conversation.
     func message(of task: StoredTask, in state: ClusterState, _ call: Call) async throws(Problem) -> [UInt8]? {
         let agents = task.plan.compactMap { state.agent(tenant: call.tenant, id: $0.agent) }
@@ -207,7 +233,7 @@ extension ConversationRoutes {
 
     // MARK: Access
 
-    private func findReadable(_ call: Call) async throws(Problem) -> FoundConversation {
+    func findReadable(_ call: Call) async throws(Problem) -> FoundConversation {
         let name = try await authorizedName(call, for: Self.reading)
         guard let found = try await reader.find(name, tenant: call.tenant, in: requestedState(call)) else {
             throw Self.missing
@@ -225,23 +251,36 @@ extension ConversationRoutes {
 
     /// The decision depends only on the owner, so it does not reveal whether the conversation exists.
     private func authorizedName(_ call: Call, for permissions: [Permission]) async throws(Problem) -> ConversationName {
-        var name = ConversationName()
+        let key = try Self.checked(key: call.parameters[1])
+        var name = try call.conversationOwner()
         name.agent = call.parameters[0]
-        name.key = call.parameters[1]
-        guard name.key.utf8.count <= ConversationLimits.keyBytes, !name.key.utf8.contains(0) else {
+        name.key = key
+        try await submission.requireAccess(to: name, for: permissions, call)
+        return name
+    }
+
+    private static func checked(key: String) throws(Problem) -> String {
+        guard (1...ConversationLimits.keyBytes).contains(key.utf8.count), !key.utf8.contains(0) else {
             throw .badRequest("key", "must be 1 to \(ConversationLimits.keyBytes) bytes long, without U+0000")
         }
-        if let team = call.query["team"] {
-            guard call.query["user"] == nil else { throw .badRequest("team", "use either team or user, not both") }
+        return key
+    }
+}
+
+extension Call {
+    /// A name with only the owner that the query selects: a team, a user, or the caller.
+    func conversationOwner() throws(Problem) -> ConversationName {
+        var name = ConversationName()
+        if let team = query["team"] {
+            guard query["user"] == nil else { throw .badRequest("team", "use either team or user, not both") }
             guard TeamName.isValid(team) else { throw .badRequest("team", "must be \(TeamName.expectation)") }
             name.team = team
         } else {
-            name.user = call.query["user"] ?? call.caller.name
+            name.user = query["user"] ?? caller.name
             guard (1...Limits.version1.principalBytes).contains(name.user.utf8.count) else {
                 throw .badRequest("user", "must be the name of a user")
             }
         }
-        try await submission.requireAccess(to: name, for: permissions, call)
         return name
     }
 }

@@ -11,6 +11,7 @@ import Telemetry
 /// Sends messages to conversations, and reads and deletes them.
 package struct ConversationRoutes: RouteGroup, RequestHandler {
     static let turnNumbers = 1...Int(UInt32.max)
+    static let listedStatuses: [ConversationStatus] = [.failed, .waitingApproval]
 
     package let context: APIContext
     let submission: TaskSubmission
@@ -47,6 +48,14 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
         ]
         let before = QueryParameter("before", "Only turns with a lower number.", Schemas.whole(Self.turnNumbers))
         let agent = QueryParameter("agent", "Only the conversations of this agent.", Schemas.string)
+        let filters = [
+            QueryParameter(
+                "key", "Only the conversations with exactly this key.", Schemas.text(1...ConversationLimits.keyBytes)),
+            .customerFilter,
+            QueryParameter("status", "Only those with this status.", Schemas.word(Self.listedStatuses.map(\.rawValue))),
+            QueryParameter("team", "Only those of this team.", Schemas.teamName),
+            QueryParameter("user", "Only those of this user.", Schemas.text(1...Limits.version1.principalBytes)),
+        ]
         let cursor = QueryParameter("cursor", "The next_cursor of the previous page.", Schemas.position)
         return [
             Route(
@@ -62,7 +71,7 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                 method: .post, path: "\(path)/files", access: .needs(.createTasks), traits: RouteTraits(log: .failures),
                 operation: "create_conversation_file",
                 summary: "Store the request body as a file of a conversation, for a message. Also needs task:execute.",
-                query: FileAccess.uploadQuery + owner, body: .stream,
+                query: FileAccess.uploadQuery + owner + [.customerOfFile], body: .stream,
                 responses: [.init(201, "The file's reference.", schema: "File")], handler: upload),
             Route(
                 method: .get, path: path, access: .needs(.executeTasks), operation: "read_conversation",
@@ -79,6 +88,31 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                 summary: "List the turns of a conversation, newest first.",
                 query: owner + [limit, before, .consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "One page of results.", schema: "TurnList")], handler: listTurns),
+            Route(
+                method: .post, path: "\(path)/retry", access: .needs(.createTasks), traits: RouteTraits(log: .failures),
+                operation: "retry_turn",
+                summary: "Send the message of a failed or cancelled turn again; by default the newest turn's.",
+                query: owner, headers: ["Idempotency-Key", "Prefer"],
+                body: .json(schema: "TurnRetry", isOptional: true),
+                responses: [
+                    .init(201, "The task of the new turn.", schema: "Task"),
+                    .init(409, "The turn cannot be retried.", schema: "Problem"),
+                ], handler: retry),
+            Route(
+                method: .patch, path: path, access: .needs(.createTasks), traits: RouteTraits(log: .failures),
+                operation: "change_conversation",
+                summary: "Set the state or replace the history between two turns. Also needs task:execute.",
+                query: owner, body: .json(schema: "ConversationChange", isOptional: false),
+                responses: [
+                    .init(200, "The conversation.", schema: "Conversation"),
+                    .init(409, "The revision is not current, or a turn is unfinished.", schema: "Problem"),
+                ], handler: change),
+            Route(
+                method: .get, path: "/api/v1/tasks/{task_id}/conversation", access: .needs(.executeTasks),
+                operation: "read_task_conversation",
+                summary: "Get the conversation of a turn or of a turn's descendant.",
+                responses: [.init(200, "The conversation.", schema: "ConversationSummary")],
+                handler: readConversationOfTask),
             Route(
                 method: .delete, path: path, access: .needs(.deleteTasks), operation: "delete_conversation",
                 summary: "Delete a conversation with its state, history and turns. Unfinished turns are cancelled.",
@@ -102,7 +136,7 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                 method: .get, path: "/api/v1/conversations", access: .needs(.executeTasks),
                 operation: "list_conversations",
                 summary: "List the conversations that the caller may use, the most recently active first.",
-                query: [agent, limit, cursor, .consistency], headers: ["X-Amas-Index"],
+                query: [agent] + filters + [limit, cursor, .consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "One page of results.", schema: "ConversationList")], handler: list),
         ]
     }

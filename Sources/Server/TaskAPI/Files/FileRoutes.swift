@@ -27,7 +27,7 @@ package struct FileRoutes: RouteGroup, RequestHandler {
             Route(
                 method: .post, path: "/api/v1/files", access: .needs(.createTasks), operation: "create_file",
                 summary: "Store the request body as a file, which moves to the first task that names it.",
-                query: FileAccess.uploadQuery, body: .stream,
+                query: FileAccess.uploadQuery + [.customerOfFile, .teamOfCustomer], body: .stream,
                 responses: [.init(201, "The file's reference.", schema: "File")], handler: create),
             Route(
                 method: .get, path: "/api/v1/files/{file_id}", access: .needs(.readTasks), operation: "read_file",
@@ -41,7 +41,9 @@ package struct FileRoutes: RouteGroup, RequestHandler {
 
     private func create(_ call: Call) async throws(Problem) -> Answer {
         let user = call.caller.name
-        return try await files.receive(call, at: FileDestination(.user(user), tenant: call.tenant, user: user))
+        var destination = FileDestination(.user(user), tenant: call.tenant, user: user)
+        destination.customer = try await customerOfFile(call)
+        return try await files.receive(call, at: destination)
     }
 
     private func download(_ call: Call) async throws(Problem) -> Answer {

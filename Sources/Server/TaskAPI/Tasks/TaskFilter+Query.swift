@@ -25,6 +25,7 @@ extension TaskFilter {
         .init("task_type", "The task's type.", Schemas.string),
         .init("created_by", "User who created the task.", Schemas.string),
         .init("team", "The task's team.", Schemas.string),
+        .customerFilter,
         .init("agent", "An agent in the task's plan.", Schemas.string),
         .init(
             "queue", "The queue of a worker step.", Schemas.text(matching: "^\(QueueName.pattern)$", example: "billing")
@@ -59,6 +60,7 @@ extension TaskFilter {
         taskType = reader.query["task_type"]
         createdBy = reader.query["created_by"]
         team = reader.query["team"]
+        customer = reader.read("customer", Customer.expectation) { Customer.isValid(label: $0) ? $0 : nil }
         agent = reader.query["agent"]
         idPrefix = reader.read("id_prefix", "must be 1 to 64 characters of a-z, 0-9 and _") { text in
             let isValid = text.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "_") }

@@ -153,6 +153,9 @@ extension TaskListQuery {
         ) { text in
             TaskStatus.allCases.first { $0.name == text }
         }
+        if filter.status == .waitingApproval {
+            filter.idsWithStatus = Set(state.activeTasksWithApproval(tenant: filter.tenant).map(\.id))
+        }
         filter.readParameters(from: &reader, in: state)
         let range = 1...limits.pageMaximum
         limit =

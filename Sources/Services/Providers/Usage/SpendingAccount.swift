@@ -38,6 +38,8 @@ public final class Attribution: Sendable {
         public let version: String?
         /// Groups the spans of a conversation's turns. Outside of conversations, it is the task's ID.
         public let conversationID: String
+        /// The keyed digest of the task's customer.
+        public var customer: String?
 
         public init(
             taskID: String, agent: String, workerKeyID: String?, version: String? = nil, conversationID: String? = nil

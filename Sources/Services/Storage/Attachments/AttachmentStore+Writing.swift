@@ -1,4 +1,4 @@
-import ClusterState
+public import ClusterState
 import FoundationEssentials
 import Secrets
 import SwiftProtobuf
@@ -13,6 +13,8 @@ public struct FileDestination: Sendable {
     public var token: (id: UInt64, limit: Int)?
     /// A pack has its own limit, and expires as a large checkpoint does.
     public var isPack = false
+    /// Its erasure deletes the file, also before the file's task or conversation exists.
+    public var customer: Customer?
 
     public init(_ owner: FileOwner, tenant: String, user: String) {
         self.owner = owner
@@ -73,6 +75,7 @@ extension AttachmentStore {
             "\(kind.rawValue)_\(FileStore.randomName())", kind, name: destination.label, tenant: destination.tenant,
             owner: destination.user)
         file.attachment = AttachmentFields(revision: destination.owner.revision, token: destination.token?.id ?? 0)
+        file.customer = destination.customer?.digest(tenant: destination.tenant)
         var content = SealingStream()
         do {
             file = try await files.write(file, lifetime: destination.isPack ? FileStore.checkpointLifetime : nil) {

@@ -9,16 +9,37 @@ public struct ConversationFilter: Sendable {
     public var agent: String?
     /// Nil for all owners.
     public var owners: TeamScope?
+    /// One of `owners`.
+    public var owner: Ownership?
+    public var key: String?
+    public var customer: String?
+    /// Only `failed` and `waitingApproval` can be found in PostgreSQL; it has none of the latter.
+    public var status: ConversationStatus?
 
     public init(tenant: String) { self.tenant = tenant }
 
-    public func includes(_ name: ConversationName) -> Bool {
-        agent.map { $0.utf8.elementsEqual(name.agent.utf8) } != false && owners?.contains(name.ownership) != false
+    public var search: ConversationSearch? { key.map { .key($0) } ?? customer.map { .customer($0) } }
+
+    public func includes(_ record: ConversationRecord, in state: ClusterState) -> Bool {
+        func allows(_ wanted: String?, _ text: String) -> Bool { wanted?.utf8.elementsEqual(text.utf8) != false }
+        let name = record.name
+        return allows(agent, name.agent) && allows(key, name.key) && allows(customer, record.customer)
+            && allows(owner?.owner, name.user) && allows(owner?.team, name.team)
+            && owners?.contains(name.ownership) != false && status.map { $0 == state.status(of: record) } != false
     }
 
     fileprivate func conditions(_ sql: inout BoundSQL) -> [String] {
         var conditions = ["NOT is_deleted", "tenant = \(sql.bind(.text(tenant.storable)))"]
         if let agent { conditions.append("agent = \(sql.bind(.text(agent.storable)))") }
+        if let owner {
+            conditions.append("owner_user = \(sql.bind(.text(owner.owner.storable)))")
+            conditions.append("owner_team = \(sql.bind(.text(owner.team.storable)))")
+        }
+        if let customer {
+            conditions.append(
+                "customer_digest = \(sql.bind(.bytea(Customer.digest(ofLabel: customer, tenant: tenant))))")
+        }
+        if let status { conditions.append(status == .failed ? "is_failed" : "false") }
         if let owners {
             let own = "owner_user = \(sql.bind(.text(owners.user.storable))) AND owner_team = ''"
             let teams = owners.teams.isEmpty ? "false" : "owner_team = ANY (\(sql.bind(.textArray(owners.teams))))"
@@ -42,11 +63,58 @@ extension ConversationStore {
     ) async throws -> [Listed] {
         var sql = BoundSQL()
         var conditions = filter.conditions(&sql)
+        if let key = filter.key {
+            let digests = try await possibleDigests(ofKey: key, filter, in: state).map { PostgresValue.bytea($0.bytes) }
+            conditions.append("name_digest = ANY (\(sql.bind(.array(.bytea, digests))))")
+        }
         if let start {
             let place = [start.revision, start.incarnation].map { sql.bind(.unsigned($0)) }
             conditions.append("(revision, incarnation) <= (\(place[0]), \(place[1]))")
         }
         return try await heads(conditions, order: "revision DESC, incarnation DESC", limit: limit, sql, in: state)
+    }
+
+    /// PostgreSQL has a key only sealed and within the digest of a whole name. So this tries the key with every agent
+    /// and owner, which it finds by skipping through their indexes.
+    private func possibleDigests(ofKey key: String, _ filter: ConversationFilter, in state: ClusterState)
+        async throws(StorageError) -> [ConversationDigest]
+    {
+        func distinct(_ columns: String) -> PostgresStatement {
+            let first = "SELECT \(columns) FROM conversations WHERE NOT is_deleted"
+            let previous = columns.split(separator: ", ").map { "found.\($0)" }.joined(separator: ", ")
+            return PostgresStatement(
+                """
+                WITH RECURSIVE found AS (
+                    (\(first) ORDER BY \(columns) LIMIT 1)
+                    UNION ALL SELECT later.* FROM found,
+                        LATERAL (\(first) AND (\(columns)) > (\(previous)) ORDER BY \(columns) LIMIT 1) later
+                ) SELECT * FROM found
+                """)
+        }
+        var agents = [filter.agent].compactMap(\.self)
+        if agents.isEmpty {
+            agents = try await read([distinct("agent")], in: state)[0]
+                .decoded { row throws(PostgresError) -> String in try row.decode("agent") }
+        }
+        var owners = [filter.owner].compactMap(\.self)
+        if owners.isEmpty, let scope = filter.owners {
+            owners = [Ownership(owner: scope.user, team: "")] + scope.teams.map { Ownership(owner: "", team: $0) }
+        } else if owners.isEmpty {
+            owners = try await read([distinct("owner_user, owner_team")], in: state)[0]
+                .decoded { row throws(PostgresError) -> Ownership in
+                    Ownership(owner: try row.decode("owner_user"), team: try row.decode("owner_team"))
+                }
+        }
+        var name = ConversationName()
+        name.key = key
+        return agents.flatMap { agent in
+            owners.map { owner in
+                name.agent = agent
+                name.user = owner.owner
+                name.team = owner.team
+                return ConversationDigest(name, tenant: filter.tenant)
+            }
+        }
     }
 
     /// Those whose idle period had ended by a cluster time, according to their copies.

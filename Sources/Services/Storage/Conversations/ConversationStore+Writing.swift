@@ -18,7 +18,9 @@ extension ConversationStore {
         let advance = PostgresStatement(
             "SELECT advance_conversation_archive($1, $2)::text",
             [.unsigned(batch.archive.through), .unsigned(batch.mark)])
-        var writes = [advance, Self.ending(batch), Self.upserting(rows)] + Self.indexing(heads, mark: batch.mark)
+        var writes =
+            [advance, Self.ending(batch, in: state), Self.upserting(rows)]
+            + Self.indexing(heads, mark: batch.mark, in: state)
         if state.machineVersion >= ClusterState.filesSince, !batch.ends.isEmpty {
             let owners = batch.ends.map { (label: $0.digest.description, before: $0.tombstone.incarnation) }
             writes.append(PostgresFiles.discardingAttachments(of: owners))
@@ -72,21 +74,26 @@ extension ConversationStore {
             """, rows.columns + [.array(.text, tenants), .array(.text, ids)])
     }
 
-    private static let replacingName = """
-        ON CONFLICT (name_digest) DO UPDATE SET
-            incarnation = excluded.incarnation, mark = excluded.mark, is_deleted = excluded.is_deleted,
-            tenant = excluded.tenant, agent = excluded.agent, owner_user = excluded.owner_user,
-            owner_team = excluded.owner_team, revision = excluded.revision, expires_at = excluded.expires_at
-        """
+    /// The columns that describe a conversation, in the version of the schema that the state uses.
+    private static func detailColumns(in state: ClusterState) -> [String] {
+        ["tenant", "agent", "owner_user", "owner_team", "revision", "expires_at"]
+            + (state.supportsChats ? ["customer_digest", "is_failed"] : [])
+    }
 
-    private static func ending(_ batch: ConversationBatch) -> PostgresStatement {
+    private static func replacingName(in state: ClusterState) -> String {
+        let columns = ["incarnation", "mark", "is_deleted"] + detailColumns(in: state)
+        return "ON CONFLICT (name_digest) DO UPDATE SET "
+            + columns.map { "\($0) = excluded.\($0)" }.joined(separator: ", ")
+    }
+
+    private static func ending(_ batch: ConversationBatch, in state: ClusterState) -> PostgresStatement {
         PostgresStatement(
             """
             WITH ended AS (SELECT * FROM unnest($1::bytea[], $2::bigint[], $3::text[]) AS e (digest, incarnation, actor)),
                 queued AS (INSERT INTO conversation_erasures SELECT * FROM ended ON CONFLICT DO NOTHING)
             INSERT INTO conversations AS c (name_digest, incarnation, mark, is_deleted)
             SELECT digest, incarnation, $4, true FROM ended
-            \(replacingName) WHERE c.incarnation < excluded.incarnation
+            \(replacingName(in: state)) WHERE c.incarnation < excluded.incarnation
             """,
             [
                 .array(.bytea, batch.ends.map { .bytea($0.digest.bytes) }),
@@ -96,7 +103,9 @@ extension ConversationStore {
     }
 
     /// A head also erases the earlier incarnations of its name, in case PostgreSQL has lost their deletion.
-    private static func indexing(_ heads: [ConversationRecord], mark: UInt64) -> [PostgresStatement] {
+    private static func indexing(_ heads: [ConversationRecord], mark: UInt64, in state: ClusterState)
+        -> [PostgresStatement]
+    {
         func numbers(_ value: (ConversationRecord) -> UInt64) -> PostgresValue {
             .int8Array(heads.map { Int64(clamping: value($0)) })
         }
@@ -104,10 +113,16 @@ extension ConversationStore {
             .textArray(heads.map { value($0).storable })
         }
         let keys: [PostgresValue] = [.array(.bytea, heads.map { .bytea($0.digest.bytes) }), numbers(\.incarnation)]
-        let details: [PostgresValue] = [
+        var details: [PostgresValue] = [
             texts(\.tenant), texts(\.name.agent), texts(\.name.user), texts(\.name.team), numbers(\.revision),
             numbers(\.expiresAt), .unsigned(mark),
         ]
+        if state.supportsChats {
+            let customers: [PostgresValue] = heads.map {
+                $0.customer.isEmpty ? .null : .bytea(Customer.digest(ofLabel: $0.customer, tenant: $0.tenant))
+            }
+            details += [.array(.bytea, customers), numbers { state.status(of: $0) == .failed ? 1 : 0 }]
+        }
         let predecessors = """
             INSERT INTO conversation_erasures SELECT h.*, '' FROM unnest($1::bytea[], $2::bigint[]) AS h (digest, incarnation)
             WHERE (SELECT min(incarnation) FROM conversation_rows WHERE name_digest = h.digest) < h.incarnation
@@ -121,10 +136,11 @@ extension ConversationStore {
             """
         let names = """
             INSERT INTO conversations (
-                name_digest, incarnation, tenant, agent, owner_user, owner_team, revision, expires_at, mark, is_deleted)
+                name_digest, incarnation, \(detailColumns(in: state).joined(separator: ", ")), mark, is_deleted)
             SELECT *, $9, false FROM unnest(
-                $1::bytea[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::bigint[])
-            \(replacingName)
+                $1::bytea[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::bigint[]
+                \(state.supportsChats ? ", $10::bytea[], $11::bigint[]::int[]::boolean[]" : ""))
+            \(replacingName(in: state))
             """
         return [
             PostgresStatement(predecessors, keys), PostgresStatement(replacedHistory, keys + [numbers(\.historyStart)]),

@@ -67,6 +67,22 @@ public final class DiskFiles: FileBackend {
         try await discardAttachments(ofOwner: id, before: .max)
     }
 
+    public func discardFiles(ofCustomer digest: String) async throws(StorageError) {
+        for file in try await withIndex({ $0.values.filter { $0.customer == digest } }) { try await discard(file.id) }
+    }
+
+    /// `remove` leaves nothing.
+    public func deleteRemovedBytes() async throws(StorageError) {}
+
+    public func fileCount(ofCustomer digest: String, orOwners owners: [String]) async throws(StorageError) -> Int {
+        let labels = Set(owners)
+        return try await withIndex { index in
+            index.values.count {
+                $0.sha256 != nil && ($0.customer == digest || $0.kind == .attachment && labels.contains($0.name))
+            }
+        }
+    }
+
     public func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError) {
         try await withIndex { [self] index in
             guard let file = index[id], file.expiresAt <= time else { return }

@@ -22,6 +22,8 @@ public struct StoredFile: Sendable, Equatable, Codable {
     public var expiresAt: Int64
     /// Nil for the other kinds.
     public var attachment: AttachmentFields?
+    /// The digest of the customer whose erasure deletes it. Reads from PostgreSQL leave it out.
+    public var customer: String?
 }
 
 /// Where a `FileStore` keeps its files.
@@ -39,6 +41,10 @@ public protocol FileBackend: AttachmentIndex {
     func discard(_ id: String) async throws(StorageError)
     /// Discards the checkpoints and results of a task.
     func discardValues(ofTask id: String, tenant: String) async throws(StorageError)
+    /// Also discards those that are still being written.
+    func discardFiles(ofCustomer digest: String) async throws(StorageError)
+    /// Deletes at once the bytes that `remove` leaves for later.
+    func deleteRemovedBytes() async throws(StorageError)
     func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError)
 
     func file(_ id: String) async throws(StorageError) -> StoredFile?
@@ -50,5 +56,7 @@ public protocol FileBackend: AttachmentIndex {
     func uploads(tenant: String, owner: String) async throws(StorageError) -> [StoredFile]
     /// Includes uploads in progress. The bytes include checkpoints and results.
     func usage(tenant: String, owner: String) async throws(StorageError) -> (bytes: Int, uploads: Int)
+    /// The complete files of a customer, and the attachments of these owners.
+    func fileCount(ofCustomer digest: String, orOwners owners: [String]) async throws(StorageError) -> Int
     func expired(at time: Int64, limit: Int) async throws(StorageError) -> [String]
 }

@@ -153,11 +153,12 @@ extension FileStore {
     /// Stores the pieces that `next` returns until it returns nil. If either throws, nothing is kept.
     /// - Parameter expectedBytes: if known, a file over the limit or the quota is refused before it is read.
     public func write(
-        _ kind: StoredFile.Kind, name: String, tenant: String, owner: String, expectedBytes: Int = 0,
-        next: () async throws -> [UInt8]?
+        _ kind: StoredFile.Kind, name: String, tenant: String, owner: String, customer: Customer? = nil,
+        expectedBytes: Int = 0, next: () async throws -> [UInt8]?
     ) async throws -> StoredFile {
         guard isShared else { throw FileStoreError.noSharedStore }
-        let file = newFile("\(kind.rawValue)_\(Self.randomName())", kind, name: name, tenant: tenant, owner: owner)
+        var file = newFile("\(kind.rawValue)_\(Self.randomName())", kind, name: name, tenant: tenant, owner: owner)
+        file.customer = customer?.digest(tenant: tenant)
         try await requireRoom(for: expectedBytes, in: file, isNew: true)
         return try await write(file, next: next)
     }

@@ -44,6 +44,27 @@ extension PostgresFiles {
         return outcome
     }
 
+    /// Deletes the unused objects whatever their age. Their rows stay without a digest, so that each object is deleted
+    /// once more after a late write could have arrived.
+    public func deleteRemovedBytes() async throws(StorageError) {
+        guard let store = objectStore() else { return }
+        while true {
+            let keys = try await rows(
+                "SELECT object_key FROM file_objects WHERE file_id IS NULL AND sha256 <> '' LIMIT \(Self.deletionBatch)",
+                []
+            ).decoded { row throws(PostgresError) -> String in try row.decode("object_key") }
+            let faults = await Self.delete(keys, from: store)
+            _ = try await rows(
+                """
+                WITH done AS (DELETE FROM file_objects WHERE object_key = ANY ($1) RETURNING *)
+                INSERT INTO file_objects (object_key, start, sha256, created_at)
+                SELECT object_key, start, '', created_at FROM done WHERE created_at >= now() - \(Self.minimumObjectAge)
+                """, [.textArray(keys.filter { faults[$0] == nil })])
+            if let fault = faults.values.first { throw .unavailable(reason: fault.description) }
+            guard keys.count == Self.deletionBatch else { return }
+        }
+    }
+
     private static func delete(_ keys: [String], from store: ObjectStore) async -> [String: ObjectStoreFault] {
         await withTaskGroup(of: (String, ObjectStoreFault?).self) { group in
             for key in keys { group.addTask { (key, await store.delete(key)) } }

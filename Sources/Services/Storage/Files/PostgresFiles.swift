@@ -24,14 +24,19 @@ public struct PostgresFiles: FileBackend {
         // The database's owner is checked only after a statement has run, so a read comes before the first write.
         _ = try await rows("SELECT FROM files LIMIT 0", [])
         let texts = [file.id, file.kind.rawValue, file.tenant, file.owner, file.name].map(PostgresValue.text)
-        let values = texts + [.time(file.createdAt), .time(file.expiresAt)]
-        let insert = "INSERT INTO files VALUES ($1, $2, $3, $4, $5, 0, NULL, $6, $7"
+        var columns = "file_id, kind, tenant, owner, name, created_at, expires_at"
+        var values = texts + [.time(file.createdAt), .time(file.expiresAt)]
+        // An earlier version of the schema lacks these columns.
         if let fields = file.attachment {
-            let numbers: [PostgresValue] = [.unsigned(fields.revision), .unsigned(fields.token)]
-            _ = try await writePart(of: file, "\(insert), $8, $9)", values + numbers)
-        } else {
-            _ = try await writePart(of: file, "\(insert))", values)
+            columns += ", revision, token"
+            values += [.unsigned(fields.revision), .unsigned(fields.token)]
         }
+        if let customer = file.customer {
+            columns += ", customer"
+            values.append(.text(customer))
+        }
+        let places = values.indices.map { "$\($0 + 1)" }.joined(separator: ", ")
+        _ = try await writePart(of: file, "INSERT INTO files (\(columns), bytes) VALUES (\(places), 0)", values)
     }
 
     public func append(_ chunk: [UInt8], to file: StoredFile) async throws(StorageError) -> Bool {

@@ -7,6 +7,10 @@ public import Telemetry
 public struct TaskFilter: Sendable, Equatable {
     public var tenant: String
     public var status: TaskStatus?
+    /// Tasks that match `status`, whatever theirs is.
+    public var idsWithStatus: Set<String> = []
+    /// A label, under any owner.
+    public var customer: String?
     public var taskType: String?
     public var createdBy: String?
     /// Whose tasks are not wanted.
@@ -48,7 +52,7 @@ public struct TaskFilter: Sendable, Equatable {
     /// Whether a task of the live state is wanted.
     public func matches(_ task: TaskView) -> Bool {
         let created = WallTime(stored: task.record.createdWall)
-        if let status, task.status != status { return false }
+        if let status, task.status != status, !idsWithStatus.contains(task.key.id) { return false }
         if let priority, task.record.priority != priority { return false }
         if let createdAfter, created < createdAfter { return false }
         if let createdBefore, created >= createdBefore { return false }
@@ -60,6 +64,7 @@ public struct TaskFilter: Sendable, Equatable {
         if let isChild, task.record.lineage.ancestors.isEmpty == isChild { return false }
         if let parentID, task.record.lineage.ancestors.first != parentID { return false }
         if !tags.isEmpty, !Set(tags).isSubset(of: task.spec.tags) { return false }
+        if let customer, !Self.equal(customer, task.spec.customer.label) { return false }
         if taskType == nil, createdBy == nil, hidden.isEmpty, agent == nil, scope == nil, team == nil, text == nil { return true }
         // Of a task that ended a while ago each look decodes it.
         let spec = task.spec
@@ -80,7 +85,13 @@ public struct TaskFilter: Sendable, Equatable {
     /// The same over a table `tasks` called `t`.
     func conditions(_ sql: inout BoundSQL, usesWordIndex: Bool = true) -> String {
         var conditions = ["t.tenant = \(sql.bind(.text(tenant.storable)))"]
-        if let status { conditions.append("t.status = \(sql.bind(.text(status.name)))") }
+        if let status {
+            let others = idsWithStatus.isEmpty ? "" : " OR t.task_id = ANY (\(sql.bind(.textArray(Array(idsWithStatus)))))"
+            conditions.append("(t.status = \(sql.bind(.text(status.name)))\(others))")
+        }
+        if let customer {
+            conditions.append("t.execution_metadata ->> 'customer' = \(sql.bind(.text(customer.storable)))")
+        }
         if let taskType { conditions.append("t.task_type = \(sql.bind(.text(taskType.storable)))") }
         if let createdBy { conditions.append("t.created_by = \(sql.bind(.text(createdBy.storable)))") }
         if !hiddenCreators.isEmpty {

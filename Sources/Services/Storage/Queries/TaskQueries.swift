@@ -67,7 +67,11 @@ public struct TaskQueries: Sendable {
             let counts =
                 mayMatch
                 ? try await counts(completed.filter, allStatuses: query.countsStatuses, without: overlay.ids, connection) : [:]
-            let count = query.filter.status.map { counts[$0.name] ?? 0 } ?? counts.values.reduce(0, +)
+            var count = query.filter.status.map { counts[$0.name] ?? 0 } ?? counts.values.reduce(0, +)
+            if mayMatch, !query.filter.idsWithStatus.isEmpty {
+                let statement = ListSQL.count(completed.filter, without: overlay.ids)
+                count = try await connection.counts(statement, "tasks_count").values.reduce(0, +)
+            }
             let rows = count == 0 ? [] : try await places(completed, overlay, matching: count, connection)
             let page = ListPage(query, rows: rows, live: overlay.matches, limits: limits)
             var stored = try await read(

@@ -12,6 +12,7 @@ enum CountSQL {
         let named = [filter.taskType, filter.agent, filter.createdBy].compactMap(\.self) + filter.hiddenCreators
         guard !named.contains(""), filter.scope == nil, filter.team == nil, filter.worker == nil else { return nil }
         guard filter.tags.isEmpty, filter.parentID == nil, filter.isChild == nil, filter.ids == nil else { return nil }
+        guard filter.customer == nil else { return nil }
         if let text = filter.text, !text.isEmpty {
             guard named.isEmpty, filter.priority == nil, filter.createdAfter == nil, filter.createdBefore == nil,
                 text.completions.count == 1, let words = text.completions[0]

@@ -42,6 +42,9 @@ extension StoredTask {
             createdBy: spec.createdBy, team: spec.team, assignee: spec.assignee, executions: executions)
         tags = spec.tags
         files = spec.files
+        execution.customer = spec.hasCustomer ? spec.customer : nil
+        execution.takenBy = record.takenBy.nonEmpty
+        execution.outlivesParent = record.lineage.isSent
         execution.providers = currentExecutions.compactMap(\.provider).withoutRepetition
     }
 

@@ -85,6 +85,11 @@ public struct StoredTask: Sendable, Equatable {
         public var children: UInt32 = 0
         public var descendantCostMicroUSD: UInt64 = 0
         public var versions: [PinnedVersion] = []
+        public var customer: Customer?
+        /// For a steering message: the turn with which it has completed.
+        public var takenBy: String?
+        /// It is a turn that its parent has sent to another conversation.
+        public var outlivesParent = false
     }
 
     /// Why it failed or was cancelled.

@@ -21,6 +21,9 @@ extension TaskRow {
         coalesce(t.execution_metadata ->> 'assignee', '') AS assignee,
         ARRAY(SELECT jsonb_array_elements_text(t.execution_metadata -> 'tags')) AS tags,
         (t.execution_metadata -> 'files')::json AS files,
+        t.execution_metadata ->> 'customer' AS customer, t.execution_metadata ->> 'customer_user' AS customer_user,
+        t.execution_metadata ->> 'customer_team' AS customer_team, t.execution_metadata ->> 'taken_by' AS taken_by,
+        t.execution_metadata ? 'outlives_parent' AS outlives_parent,
         t.execution_metadata ->> 'node' AS node,
         (t.execution_metadata ->> 'attempt')::bigint AS attempt,
         (t.execution_metadata ->> 'run_attempt')::bigint AS run_attempt,
@@ -107,6 +110,10 @@ extension StoredTask.Execution {
             parentID: try row.decode("parent_id"), children: try row.unsigned("children"),
             descendantCostMicroUSD: try row.unsigned("children_cost_micro_usd"),
             versions: PinnedVersion.all(inJSON: try row.json("versions")))
+        takenBy = try row.decode("taken_by")
+        outlivesParent = try row.decode("outlives_parent")
+        guard let label: String = try row.decode("customer") else { return }
+        customer = Customer(label, user: try row.decode("customer_user"), team: try row.decode("customer_team"))
     }
 }
 

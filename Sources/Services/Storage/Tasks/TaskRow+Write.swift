@@ -16,7 +16,7 @@ enum TaskRow {
         "completed_at": .timestamptz,
         "created_by": .text, "words": .text, "content_bytes": .int8, "selection": .text, "spec": .bytea,
         "created_revision": .int8, "team": .text, "parent_id": .text, "children": .int8, "descendant_cost": .int8,
-        "versions": .text, "assignee": .text, "tags": .text, "files": .text,
+        "versions": .text, "assignee": .text, "tags": .text, "files": .text, "relations": .text,
     ])
 
     /// Writes each task unless PostgreSQL has it from the same or a later revision.
@@ -54,6 +54,7 @@ enum TaskRow {
                 || CASE WHEN assignee = '' THEN '{}'::jsonb ELSE jsonb_build_object('assignee', assignee) END
                 || CASE WHEN tags = '{}' THEN '{}'::jsonb ELSE jsonb_build_object('tags', tags::text[]) END
                 || CASE WHEN files IS NULL THEN '{}'::jsonb ELSE jsonb_build_object('files', files::jsonb) END
+                || coalesce(relations::jsonb, '{}')
                 || CASE WHEN versions IS NULL THEN '{}'::jsonb ELSE jsonb_build_object('versions', versions::jsonb) END
                 || CASE WHEN parent_id IS NULL AND children = 0 AND descendant_cost = 0 THEN '{}'::jsonb
                     ELSE jsonb_build_object(
@@ -116,8 +117,24 @@ enum TaskRow {
             .text(task.team.storable),
             .text(run.parentID), .int8(run.children), .int8(run.descendantCostMicroUSD),
             .json(PinnedVersion.json(of: run.versions)), .text(task.assignee.storable), .arrayLiteral(task.tags),
-            .json(task.files.isEmpty ? nil : task.files.json.written()),
+            .json(task.files.isEmpty ? nil : task.files.json.written()), .json(relations(of: run)),
         ]
+    }
+
+    /// Further members of `execution_metadata`; nil for none.
+    private static func relations(of run: StoredTask.Execution) -> [UInt8]? {
+        guard run.customer != nil || run.takenBy != nil || run.outlivesParent else { return nil }
+        return JSONWriter.document { json in
+            json.object { json in
+                if let customer = run.customer {
+                    json.field("customer", customer.label)
+                    json.field("customer_user", customer.user.storable)
+                    json.field("customer_team", customer.team.storable)
+                }
+                if let taker = run.takenBy { json.field("taken_by", taker) }
+                if run.outlivesParent { json.field("outlives_parent", true) }
+            }
+        }
     }
 
     /// The report, as the API takes it from the result. Null if `text` cannot hold it.

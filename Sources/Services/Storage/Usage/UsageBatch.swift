@@ -22,6 +22,7 @@ public struct UsageBatch: Sendable {
     private var amounts: [UsageAmounts] = []
     private var latencies: [Int64] = []
     private var tasks: [String] = []
+    private var customers: [String] = []
     private var tiers: [String] = []
     private var requestIDs: [String] = []
 
@@ -37,6 +38,7 @@ public struct UsageBatch: Sendable {
         amounts.append(call.amounts)
         latencies.append(Int64(Int32(clamping: call.latencyMilliseconds)))
         tasks.append(call.taskID ?? "")
+        customers.append(call.customer)
         tiers.append(call.serviceTier)
         requestIDs.append(call.providerRequestID)
     }
@@ -70,6 +72,11 @@ public struct UsageBatch: Sendable {
         if layout == .detailed {
             columns += ["service_tier", "provider_request_id"]
             values += [.textArray(tiers), .textArray(requestIDs)]
+        }
+        // The column exists only once tasks can have customers.
+        if customers.contains(where: { !$0.isEmpty }) {
+            columns.append("customer")
+            values.append(.textArray(customers))
         }
         var sql = BoundSQL()
         let ended = UsageSQL.time("unnest(\(sql.bind(.int8Array(times))))")

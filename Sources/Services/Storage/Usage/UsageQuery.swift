@@ -36,6 +36,8 @@ public struct UsageQuery: Sendable {
     public var filters: [(attribute: UsageAttribute, value: String)] = []
     /// Only the calls of this user and of these teams; nil for all.
     public var scope: TeamScope?
+    /// The keyed digest of a customer's label.
+    public var customer: String?
     public var hiddenUsers: [String] = []
 
     public init(tenant: String) { self.tenant = tenant }

@@ -44,7 +44,9 @@ enum UsageSQL {
             name = #"to_char(key AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')"#
             order = "name"
         }
-        let rows = rows(covering: longest.cover(query.range), UsageSummary(for: query, by: grouping), layout, &sql)
+        let rows =
+            query.customer.map { calls(ofCustomer: $0, in: query.range, layout, &sql) }
+            ?? rows(covering: longest.cover(query.range), UsageSummary(for: query, by: grouping), layout, &sql)
         let totals = sums(of: columns + ["failed"])
         return PostgresStatement(
             """
@@ -56,6 +58,24 @@ enum UsageSQL {
                 UNION ALL SELECT true, \(name), \(totals) FROM \(source) GROUP BY 2) AS report
             ORDER BY is_group, \(order) LIMIT \(limit + 1)
             """, sql.values)
+    }
+
+    /// Customers have no rollups, because there are too many of them.
+    private static func calls(
+        ofCustomer digest: String, in range: Range<Int64>, _ layout: UsageLayout, _ sql: inout BoundSQL
+    )
+        -> String
+    {
+        """
+        SELECT ended_at AS at, series, 1 AS calls, \(layout.amountColumns.joined(separator: ", ")) FROM usage_calls
+        WHERE \(isOfCustomer(digest, &sql)) AND ended_at >= \(time(sql.bind(.int8(range.lowerBound))))
+            AND ended_at < \(time(sql.bind(.int8(range.upperBound))))
+        """
+    }
+
+    /// The first condition selects the partial index.
+    private static func isOfCustomer(_ digest: String, _ sql: inout BoundSQL) -> String {
+        "customer <> '' AND customer = \(sql.bind(.text(digest)))"
     }
 
     /// `OFFSET 0` makes each part one index scan, whatever the tables' statistics say.
@@ -100,9 +120,11 @@ enum UsageSQL {
         let count = sql.bind(.int8(Int64(limit)))
         let newest = "ended_at DESC, call_id DESC LIMIT \(count)"
         let page: String
-        if let task {
+        let indexed = [task.map { "task_id = \(sql.bind(.text($0)))" }, query.customer.map { isOfCustomer($0, &sql) }]
+            .compactMap(\.self)
+        if !indexed.isEmpty {
             page = """
-                SELECT * FROM usage_calls WHERE task_id = \(sql.bind(.text(task))) AND \(inRange) AND \(isSelected)
+                SELECT * FROM usage_calls WHERE \(indexed.joined(separator: " AND ")) AND \(inRange) AND \(isSelected)
                 ORDER BY \(newest)
                 """
         } else {
