@@ -24,6 +24,7 @@ from ._checkpoints.directory.options import Directory
 from ._checkpoints.patches import Patches
 from ._checkpoints.scopes import Scope
 from ._checkpoints.steps import Steps
+from ._checkpoints.store import OfferedMessages
 from ._conversations.history import History
 from ._conversations.others import OtherConversation
 from ._conversations.state import check_writable
@@ -600,7 +601,7 @@ class Context(Opaque):
         branch = self._attempt.branch()
         if branch.is_in_race:
             raise NonRetryableError("the loser of a race would drop what ctx.new_messages takes; call it outside")
-        new = yield from operations.take_messages()
+        new = yield from operations.take_messages(OfferedMessages("(new messages)"))
         # A replay skips a checkpoint's function, and would then find the unread ones again.
         unread = [] if branch.level.call else turn.take_unread()
         return [restore_files(each["message"]) for each in unread + new]

@@ -1,5 +1,7 @@
 """The adapters take steered messages. Unless a test says otherwise, the lease is lost after every checkpoint."""
 
+import asyncio
+import contextlib
 import dataclasses
 import json
 from typing import Annotated, TypedDict
@@ -11,6 +13,7 @@ from amas.adapters import langgraph as langgraph_adapter
 from amas.adapters.langgraph import ConversationSaver
 from amas.adapters.openai_agents import ConversationSession
 from amas.adapters.pydantic_ai import Durability
+from amas.testing._transport import MemoryTransport
 from langchain.agents import create_agent
 from langchain.agents.middleware import PIIMiddleware
 from langchain_core.messages import AIMessage
@@ -122,6 +125,42 @@ def test_the_next_run_gets_what_a_failed_run_has_taken(converse, model, run):
     assert (taker.result(), steered.taken_by) == ("<bad>", taker.id)
     chat.ask("Thanks.")
     assert occurrences(LOOK_AT_BAD, last_prompt(model)) == 1
+
+
+@pytest.mark.parametrize("run", FRAMEWORKS)
+def test_a_run_that_is_cancelled_while_it_takes_a_message_puts_it_back(converse, monkeypatch, run):
+    cancellations = []
+    take = MemoryTransport._new_messages
+
+    def cancel_and_take(*arguments):
+        while cancellations:
+            cancellations.pop()()
+        return take(*arguments)
+
+    async def agent(ctx):
+        running = asyncio.create_task(run(ctx))
+        cancellations.append(lambda: running.get_loop().call_soon_threadsafe(running.cancel))
+        with contextlib.suppress(asyncio.CancelledError):
+            await running
+        return await ctx.anew_messages()
+
+    monkeypatch.setattr(MemoryTransport, "_new_messages", cancel_and_take)
+    chat = converse(held(agent), interrupt=False)
+    taker = chat.send("Hello.")
+    steer(chat, "Hurry.")
+    taker.send("go", True)
+    assert taker.result() == ["Hurry."]
+
+
+@pytest.mark.parametrize("run", ALL_FORMS)
+def test_messages_between_parallel_tools_wait_for_all_their_results(converse, model, run):
+    chat = converse(run)
+    taker = chat.send(script(orders("look", "a", "c") + orders("pay", "b")))
+    steered = steer(chat, "Hurry.")
+    taker.approve()
+    taker.result()
+    *results, last = last_prompt(model)[-4:]
+    assert (sorted(results), last, steered.taken_by) == (["<a>", "<b>", "<c>"], "Hurry.", taker.id)
 
 
 @pytest.mark.parametrize("reads", [False, True])

@@ -4,8 +4,8 @@ import asyncio
 import copy
 import json
 import secrets
-from dataclasses import dataclass
-from typing import Any, NamedTuple, NoReturn
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple, NoReturn, cast
 
 from .._replay import cancellation
 from .._replay.caught import INNER_ERRORS, Raised, follows
@@ -62,6 +62,8 @@ class OfferedMessages:
     """As the value of a checkpoint, it makes the cluster take the steered messages and store them in one commit."""
 
     name: str
+    # Gets them once they are stored, even if the caller has been cancelled meanwhile.
+    taken: list[Any] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -119,7 +121,9 @@ class Store:
             subject = "the message to the conversation"
             return (yield from self._spawning(call, "send", value.content(), subject))
         if isinstance(value, OfferedMessages):
-            return (yield from self._spawning(call, "new_messages", {}, "the request for new messages"))
+            taken = yield from self._spawning(call, "new_messages", {}, "the request for new messages")
+            value.taken.extend(cast(list[Any], taken))
+            return taken
         if isinstance(value, CancelledChild):
             yield from self._writing(call, {"cancel_child": value.task_id}, encode(None))
             return None

@@ -156,9 +156,9 @@ def conversation_state(of: Address) -> Operation[Any]:
     return (yield _ReadState(of))
 
 
-def take_messages(name: str = "(new messages)") -> Operation[list[dict[str, Any]]]:
+def take_messages(request: OfferedMessages) -> Operation[list[dict[str, Any]]]:
     """Each has the `task_id` and the `message` of a steered turn."""
-    return list((yield OfferedMessages(name)))
+    return list((yield request))
 
 
 def _attach(files: Iterable[Attachment] | None) -> Operation[dict[str, Any]]:

@@ -1,8 +1,10 @@
 """Takes the steered messages for a framework's run that uses the conversation's memory."""
 
+import asyncio
 import json
 from typing import Any, NamedTuple
 
+from .._checkpoints.store import OfferedMessages
 from .._values.files import reference_of
 from .._waits import operations
 from .._waits.operations import Site
@@ -28,14 +30,21 @@ class Steering:
         with self._run.part(f"messages {step}") as name:
             if not self._may_take(name):
                 return []
-            return self._deliver(self._run.context._operations.run(operations.take_messages(name), _SITE))
+            operation = operations.take_messages(OfferedMessages(name))
+            return self._deliver(self._run.context._operations.run(operation, _SITE))
 
     async def take_async(self, step: int) -> list[Steered]:
         with self._run.part(f"messages {step}") as name:
             if not self._may_take(name):
                 return []
             await self._run.stop_if_cancelled(name)
-            return self._deliver(await self._run.context._operations.run_async(operations.take_messages(name), _SITE))
+            request = OfferedMessages(name)
+            try:
+                new = await self._run.context._operations.run_async(operations.take_messages(request), _SITE)
+            except asyncio.CancelledError:
+                self._deliver(request.taken)
+                raise
+            return self._deliver(new)
 
     def put_back(self) -> None:
         """The memory of a run without a result lacks them, so the turn's next reader must get them."""
