@@ -45,6 +45,14 @@ worker.agent(
       await ctx.receive("go");
       return ctx.newMessages();
     }
+    if (ctx.message === "consult") {
+      const other = ctx.conversation("chat", `memory of ${ctx.customer}`);
+      const replies = await Promise.all([other.ask("one"), other.ask("two")]);
+      const seen = [ctx.customer, ctx.messageContext, replies, await other.state(), await ctx.newMessages()];
+      await ctx.step("begin", () => ctx.emit("Consulted."));
+      await ctx.receive("go");
+      return seen;
+    }
     if (ctx.message === "research") {
       await ctx.step("research", () => {
         ctx.emitReasoning("Let me ");
@@ -74,5 +82,5 @@ worker.agent(
     }
     return `re: ${ctx.message}`;
   },
-  { conversation: true },
+  { conversation: true, conversationAgents: ["chat"] },
 );

@@ -201,6 +201,20 @@ test("ask returns the result of the turn that has taken its message", async () =
   ]);
 });
 
+test("an exported turn replays what it has got from another conversation", async () => {
+  const customer = randomUUID();
+  const { id } = await client.conversation("chat", randomUUID(), { customer }).send("consult", { context: "page" });
+  await suspended(id);
+  const env = new Environment(worker);
+  const run = await env.replay(await client.export(id));
+  await run.resume();
+  await run.send("go");
+  assert.deepEqual(await run.result(), [customer, "page", ["re: one", "re: two"], { last: "two" }, []]);
+  assert.deepEqual(await env.conversation("chat", `memory of ${customer}`).turns(), []);
+  await client.send(id, "go");
+  assert.deepEqual((await client.wait(id)).data, await run.result());
+});
+
 test("a failed turn is retried once, also if the response is lost, and the state is set", async (t) => {
   const chat = client.conversation("chat", randomUUID());
   await assert.rejects(chat.get(), { status: 404 });

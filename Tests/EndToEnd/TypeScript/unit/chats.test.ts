@@ -70,6 +70,14 @@ for (const interrupt of [false, true]) {
       assert.deepEqual([await env.conversation("chat", "a").ask("slow"), env.elapsed], ["TimeoutError", 60]);
     });
 
+    test("parallel asks need no inferred rule", async () => {
+      const env = create(
+        (ctx) => Promise.all(["a", "b", "a"].map((fact) => ctx.conversation("memory", "m").ask(fact))),
+        { interrupt, explicit: true },
+      );
+      assert.deepEqual(await env.conversation("chat", "a").ask("hi"), ["1 of null", "2 of null", "3 of null"]);
+    });
+
     test("a taken message ends with its taker, and a late one becomes a turn", async () => {
       const chat = create(steered, { interrupt }).conversation("chat", "a");
       const turn = await chat.send("work");
