@@ -48,6 +48,7 @@ export interface Schemas {
     "cancel_grace_seconds"?: number;
     "child_task_types"?: Array<string>;
     "conversation"?: boolean;
+    "conversation_agents"?: Array<string>;
     "created_at"?: string;
     "created_by"?: string;
     "description"?: string;
@@ -86,6 +87,7 @@ export interface Schemas {
     "cancel_grace_seconds"?: number;
     "child_task_types"?: Array<string>;
     "conversation"?: boolean;
+    "conversation_agents"?: Array<string>;
     "description"?: string;
     "idle_seconds"?: number;
     "max_turns"?: number;
@@ -698,15 +700,23 @@ export interface Schemas {
   "Conversation": {
     "agent": string;
     "created_at": string;
+    "customer": string | null;
     "history_length": number;
     "key": string;
     "queued_turns": number;
+    "revision": string;
     "state": unknown;
     "state_lost": boolean;
+    "status": "idle" | "running" | "failed" | "waiting_approval";
     "team": string | null;
     "turns": number;
     "updated_at": string;
     "user": string | null;
+  };
+  "ConversationChange": {
+    "history"?: Array<unknown>;
+    "revision": string;
+    "state"?: unknown;
   };
   "ConversationHistory": {
     "items": Array<unknown>;
@@ -724,13 +734,19 @@ export interface Schemas {
     "team"?: string;
     "user"?: string;
   };
+  "ConversationState": {
+    "state": unknown;
+  };
   "ConversationSummary": {
     "agent": string;
     "created_at": string;
+    "customer": string | null;
     "history_length": number;
     "key": string;
     "queued_turns": number;
+    "revision": string;
     "state_lost": boolean;
+    "status": "idle" | "running" | "failed" | "waiting_approval";
     "team": string | null;
     "turns": number;
     "updated_at": string;
@@ -751,6 +767,15 @@ export interface Schemas {
     "scopes": Array<string>;
     "team"?: string | null;
     "title": string;
+  };
+  "CustomerErasure": {
+    "conversations": number;
+    "files": number;
+    "finished_at": string | null;
+    "started_at": string;
+    "status": "erasing" | "finished";
+    "tasks": number;
+    "tokens": number;
   };
   "DeadLetter": {
     "assignee"?: string | null;
@@ -1152,6 +1177,7 @@ export interface Schemas {
       "turn": number;
     };
     "created_by": string;
+    "customer": string | null;
     "deadline": string | null;
     "deferred": boolean;
     "description": string;
@@ -1345,6 +1371,7 @@ export interface Schemas {
     "trained_on"?: number;
   };
   "LeasedTurn": {
+    "context"?: unknown;
     "directory"?: {
       "key": string;
       "packs": Array<string>;
@@ -1479,6 +1506,7 @@ export interface Schemas {
     "cancel_grace_seconds"?: number;
     "child_task_types"?: Array<string>;
     "conversation"?: boolean;
+    "conversation_agents"?: Array<string>;
     "description"?: string;
     "idle_seconds"?: number;
     "max_turns"?: number;
@@ -1582,6 +1610,7 @@ export interface Schemas {
     "callback_url"?: string;
     "concurrency_key"?: string;
     "concurrency_limit"?: number;
+    "customer"?: string;
     "deadline_seconds"?: number;
     "depends_on"?: Array<string>;
     "description"?: string;
@@ -1620,10 +1649,12 @@ export interface Schemas {
     "callback_url"?: string;
     "concurrency_key"?: string;
     "concurrency_limit"?: number;
+    "context"?: unknown;
+    "customer"?: string;
     "deadline_seconds"?: number;
     "description"?: string;
     "files"?: Array<Schemas["File"] | string>;
-    "if_busy"?: "interrupt" | "queue" | "reject";
+    "if_busy"?: "interrupt" | "queue" | "reject" | "steer";
     "max_attempts"?: number;
     "on_budget"?: "fail" | "approval";
     "on_deadline"?: "fail" | "cancel";
@@ -2360,6 +2391,7 @@ export interface Schemas {
       "children": number;
       "children_cost_usd": number;
       "cost_usd": number;
+      "customer"?: string;
       "epoch": number | null;
       "model_version": string | null;
       "node": string | null;
@@ -2367,6 +2399,7 @@ export interface Schemas {
       "selection": Array<string>;
       "selection_policy": "table" | "learned" | null;
       "selection_propensity": number | null;
+      "taken_by"?: string;
       "tokens": {
         "input": number;
         "output": number;
@@ -2448,6 +2481,7 @@ export interface Schemas {
         "cancelling": boolean;
         "checkpoints": Record<string, unknown>;
         "created_by": string;
+        "customer": string | null;
         "deadline": string | null;
         "deferred": boolean;
         "description": string;
@@ -2634,15 +2668,22 @@ export interface Schemas {
     "parameters"?: Record<string, unknown> | null;
   };
   "Turn": {
+    "context": unknown;
     "created_at": string;
     "files": Array<Schemas["File"]>;
     "message": unknown;
     "number": number;
+    "retries": string | null;
     "sender": string;
+    "status": string | null;
+    "taken_by": string | null;
     "task_id": string;
   };
   "TurnList": {
     "turns": Array<Schemas["Turn"]>;
+  };
+  "TurnRetry": {
+    "task_id"?: string;
   };
   "Upload": {
     "bytes": number;
@@ -2824,6 +2865,12 @@ export interface Schemas {
     "worker": string;
   };
   "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown | unknown | unknown;
+  "WorkConversationName": {
+    "agent": string;
+    "key": string;
+    "lease": string;
+    "shared"?: boolean;
+  };
   "WorkCursor": {
     "cursor"?: string;
     "lease": string;
@@ -2900,6 +2947,12 @@ export interface Schemas {
     "lease": string;
     "name": string;
   };
+  "WorkNewMessages": {
+    "call"?: string;
+    "lease": string;
+    "name": string;
+    "started"?: number;
+  };
   "WorkReassignment": {
     "accept_callbacks"?: boolean;
     "key_id"?: string;
@@ -2911,6 +2964,12 @@ export interface Schemas {
     "message": Record<string, unknown>;
     "name": string;
     "started"?: number;
+    "to"?: {
+      "agent": string;
+      "key": string;
+      "shared"?: boolean;
+      "waits"?: boolean;
+    };
   };
   "WorkSpawn": {
     "call"?: string;
@@ -3015,6 +3074,18 @@ export interface Operations {
       };
     };
     "response": Schemas["MemberChange"];
+  };
+  "DELETE /api/v1/customers/{customer_id}": {
+    "options": {
+      "path": {
+        "customer_id": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+    };
+    "response": Schemas["CustomerErasure"];
   };
   "DELETE /api/v1/dead-letters/{task_id}": {
     "options": {
@@ -3412,12 +3483,29 @@ export interface Operations {
     "options": {
       "query"?: {
         "agent"?: string;
+        "key"?: string;
+        "customer"?: string;
+        "status"?: "failed" | "waiting_approval";
+        "team"?: string;
+        "user"?: string;
         "limit"?: number;
         "cursor"?: string;
         "consistency"?: "strong" | "session" | "stale";
       };
     };
     "response": Schemas["ConversationList"];
+  };
+  "GET /api/v1/customers/{customer_id}": {
+    "options": {
+      "path": {
+        "customer_id": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+    };
+    "response": Schemas["CustomerErasure"];
   };
   "GET /api/v1/dead-letters": {
     "options": {
@@ -3457,6 +3545,7 @@ export interface Operations {
         "task_type"?: string;
         "created_by"?: string;
         "team"?: string;
+        "customer"?: string;
         "agent"?: string;
         "queue"?: string;
         "version"?: string;
@@ -3670,6 +3759,7 @@ export interface Operations {
         "task_type"?: string;
         "created_by"?: string;
         "team"?: string;
+        "customer"?: string;
         "agent"?: string;
         "queue"?: string;
         "version"?: string;
@@ -3737,6 +3827,7 @@ export interface Operations {
         "task_type"?: string;
         "created_by"?: string;
         "team"?: string;
+        "customer"?: string;
         "agent"?: string;
         "queue"?: string;
         "version"?: string;
@@ -3798,6 +3889,14 @@ export interface Operations {
       };
     };
     "response": Schemas["ChildList"];
+  };
+  "GET /api/v1/tasks/{task_id}/conversation": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": Schemas["ConversationSummary"];
   };
   "GET /api/v1/tasks/{task_id}/data": {
     "options": {
@@ -3993,6 +4092,7 @@ export interface Operations {
         "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "version" | "minute" | "hour" | "day";
         "from"?: string;
         "to"?: string;
+        "customer"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4011,6 +4111,7 @@ export interface Operations {
       "query"?: {
         "from"?: string;
         "to"?: string;
+        "customer"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4032,6 +4133,7 @@ export interface Operations {
       "query"?: {
         "from"?: string;
         "to"?: string;
+        "customer"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4052,6 +4154,7 @@ export interface Operations {
         "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "version" | "minute" | "hour" | "day";
         "from"?: string;
         "to"?: string;
+        "customer"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4149,6 +4252,20 @@ export interface Operations {
       "body": Schemas["AgentChange"];
     };
     "response": Schemas["Agent"];
+  };
+  "PATCH /api/v1/agents/{agent_id}/conversations/{key}": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+      "body": Schemas["ConversationChange"];
+    };
+    "response": Schemas["Conversation"];
   };
   "PATCH /api/v1/auth/me": {
     "options": {
@@ -4348,6 +4465,7 @@ export interface Operations {
         "media_type"?: string;
         "team"?: string;
         "user"?: string;
+        "customer"?: string;
       };
       "file": Blob;
       "onProgress"?: (share: number) => void;
@@ -4366,6 +4484,21 @@ export interface Operations {
       };
       "idempotencyKey"?: string;
       "body": Schemas["NewTurn"];
+    };
+    "response": Schemas["Task"];
+  };
+  "POST /api/v1/agents/{agent_id}/conversations/{key}/retry": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+        "key": string | number;
+      };
+      "query"?: {
+        "team"?: string;
+        "user"?: string;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["TurnRetry"];
     };
     "response": Schemas["Task"];
   };
@@ -4559,6 +4692,8 @@ export interface Operations {
       "query"?: {
         "name"?: string;
         "media_type"?: string;
+        "customer"?: string;
+        "team"?: string;
       };
       "file": Blob;
       "onProgress"?: (share: number) => void;
@@ -4802,6 +4937,8 @@ export interface Operations {
     "options": {
       "query"?: {
         "name"?: string;
+        "customer"?: string;
+        "team"?: string;
       };
       "file": Blob;
       "onProgress"?: (share: number) => void;
@@ -4875,6 +5012,12 @@ export interface Operations {
     };
     "response": Schemas["LeasedTurn"];
   };
+  "POST /api/v1/work/conversation_state": {
+    "options": {
+      "body": Schemas["WorkConversationName"];
+    };
+    "response": Schemas["ConversationState"];
+  };
   "POST /api/v1/work/create_file": {
     "options": {
       "query"?: {
@@ -4933,6 +5076,12 @@ export interface Operations {
       "body": Schemas["WorkLog"];
     };
     "response": null;
+  };
+  "POST /api/v1/work/new_messages": {
+    "options": {
+      "body": Schemas["WorkNewMessages"];
+    };
+    "response": Schemas["Checkpoint"];
   };
   "POST /api/v1/work/send": {
     "options": {
