@@ -34,8 +34,8 @@ struct Amas: AsyncParsableCommand {
             CommandGroup(
                 name: "Task and agent",
                 subcommands: [
-                    TaskCommand.self, ChatCommand.self, ConversationsCommand.self, AgentsCommand.self,
-                    WorkersCommand.self, QueuesCommand.self, BacktestCommand.self, ScoresCommand.self,
+                    TaskCommand.self, ChatCommand.self, ConversationsCommand.self, CustomersCommand.self,
+                    AgentsCommand.self, WorkersCommand.self, QueuesCommand.self, BacktestCommand.self, ScoresCommand.self,
                     DeadLettersCommand.self, FilesCommand.self, UploadsCommand.self, QuotasCommand.self,
                     SecretsCommand.self, KeyringCommand.self, MCPCommand.self,
                 ]),

@@ -17,6 +17,8 @@ package enum WorkerOutcome: Sendable {
     case diverged(message: String)
     /// The function of this checkpoint may have had its effect, and must not run twice. A user decides.
     case outcomeUnknown(checkpoint: String, message: String)
+    /// The agent has not caught the rejection of an approval.
+    case rejected(message: String)
     /// The worker stops; another one continues at once.
     case release
 
@@ -32,6 +34,9 @@ package enum WorkerOutcome: Sendable {
         case .diverged(let message):
             report = StepRunner.failed(message, after: 0)
             report.failure?.reasonCode = .diverged
+        case .rejected(let message):
+            report = StepRunner.failed(message, after: 0)
+            report.failure?.reasonCode = .rejected
         case .outcomeUnknown(let checkpoint, let message):
             report = StepRunner.failed(message, after: 0)
             report.failure?.reasonCode = .outcomeUnknown

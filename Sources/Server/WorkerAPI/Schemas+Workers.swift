@@ -190,7 +190,7 @@ extension Schemas {
                     "message": text(1...WorkRoutes.outputBytes), "retry": ["type": "boolean", "default": true],
                     "retry_after_seconds": ["type": "number", "minimum": 0, "maximum": 86_400],
                     "traceback": text(0...WorkRoutes.outputBytes), "diverged": boolean,
-                    "outcome_unknown": checkpointName,
+                    "outcome_unknown": checkpointName, "rejected": boolean,
                     "forget": [
                         "type": "array", "items": checkpointName,
                         "maxItems": .integer(Int64(Limits.version1.forgottenErrors)),

@@ -114,7 +114,9 @@ extension WorkRoutes {
     }
 
     private func failure(_ error: JSONNode) throws(Problem) -> LeasedStep.Completion {
-        let known = ["message", "retry", "retry_after_seconds", "traceback", "forget", "diverged", "outcome_unknown"]
+        let known = [
+            "message", "retry", "retry_after_seconds", "traceback", "forget", "diverged", "outcome_unknown", "rejected",
+        ]
         var fields = try error.fields(known, at: "error")
         let message = fields.requiredText("message", 1...Self.outputBytes)
         let (mayRetry, seconds) = (fields.flag("retry") ?? true, fields.number("retry_after_seconds", 0...86_400))
@@ -122,6 +124,7 @@ extension WorkRoutes {
         let bounds = Limits.version1
         let forgotten = fields.texts("forget", 1...bounds.checkpointNameBytes, atMost: bounds.forgottenErrors)
         let hasDiverged = fields.flag("diverged") ?? false
+        let isRejected = fields.flag("rejected") ?? false
         let unknown = fields.text("outcome_unknown", 1...bounds.checkpointNameBytes)
         try fields.check(within: "error")
         if let unknown {
@@ -131,6 +134,10 @@ extension WorkRoutes {
         if hasDiverged {
             // The stored errors stay too, so that a resume finds the step as it was.
             return .failure(.diverged(message: redact(message)), traceback: traceback, forgotten: [])
+        }
+        if isRejected {
+            try cluster.state.require(version: ClusterState.chatsSince, for: "error.rejected")
+            return .failure(.rejected(message: redact(message)), traceback: traceback, forgotten: forgotten ?? [])
         }
         let failure = WorkerOutcome.error(
             message: redact(message), mayRetry: mayRetry, retryMilliseconds: seconds.map { UInt64($0 * 1_000) })

@@ -8,10 +8,10 @@ import Synchronization
 extension ClusterClient {
     /// Uploads a file as it is, or a directory as an archive, and shows progress on a terminal.
     /// - Returns: the upload.
-    func upload(_ path: String) async throws(CommandFailure) -> JSONValue {
+    func upload(_ path: String, for customer: CustomerLabel?) async throws(CommandFailure) -> JSONValue {
         let real = try LocalPath.resolve(path)
         let name = real.split(separator: "/").last.map(String.init) ?? "root"
-        guard LocalPath.directory(of: real) == real else { return try await send(real, as: name) }
+        guard LocalPath.directory(of: real) == real else { return try await send(real, as: name, for: customer) }
         let scratch = FileManager.default.temporaryDirectory.appending(path: "amas-upload-\(UUID().uuidString)").path
         try CommandFailure.reporting { try DurableFile.makeDirectory(scratch) }
         defer { try? FileManager.default.removeItem(atPath: scratch) }
@@ -28,18 +28,20 @@ extension ClusterClient {
             if done % 200 == 0 { Terminal.progress("packing \(name): \(done) of \(files.paths.count) files") }
         }
         return try await send(
-            "\(scratch)/archive", as: "\(name).tar.gz", holding: Grouped.many(files.paths.count, "file"))
+            "\(scratch)/archive", as: "\(name).tar.gz", for: customer,
+            holding: Grouped.many(files.paths.count, "file"))
     }
 
     /// The `target` of a task that reads the uploaded path.
-    func uploadTarget(_ path: String) async throws(CommandFailure) -> String {
-        "upload:\(TaskPrinting.plain(try await upload(path)["upload_id"]))"
+    func uploadTarget(_ path: String, for customer: CustomerLabel?) async throws(CommandFailure) -> String {
+        "upload:\(TaskPrinting.plain(try await upload(path, for: customer)["upload_id"]))"
     }
 
-    private func send(_ path: String, as name: String, holding content: String? = nil) async throws(CommandFailure)
-        -> JSONValue
-    {
-        let upload = try await send(path, as: name, to: "/api/v1/uploads?name=\(name.percentEncoded)")
+    private func send(
+        _ path: String, as name: String, for customer: CustomerLabel?, holding content: String? = nil
+    ) async throws(CommandFailure) -> JSONValue {
+        let query = ["name=\(name.percentEncoded)"] + (customer?.query ?? [])
+        let upload = try await send(path, as: name, to: "/api/v1/uploads?\(query.joined(separator: "&"))")
         let details = [content, Terminal.size(upload.bytes)].compactMap(\.self).joined(separator: ", ")
         Terminal.error("uploaded \(name) (\(details)) as upload:\(TaskPrinting.plain(upload.response["upload_id"]))")
         return upload.response

@@ -55,7 +55,7 @@ struct AgentsCommand: ParsableCommand {
             let fields = [
                 "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue",
                 "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls", "conversation",
-                "idle_seconds", "record_days", "overrides", "prompt",
+                "conversation_agents", "idle_seconds", "record_days", "overrides", "prompt",
             ].map { JSONObject.Member(name: $0, value: agent[$0] ?? .null) }
             Terminal.output(Outline.text(.object(JSONObject(fields))))
             for name in ["tools", "parameters"] where !rows(name).isEmpty {
@@ -80,6 +80,8 @@ struct AgentsCommand: ParsableCommand {
         @Flag(inversion: .prefixedNo, help: "Store a worker's model calls as checkpoints.") var replayModelCalls: Bool?
         @Flag(inversion: .prefixedNo, help: "Run only the turns of conversations. Needs a queue.")
         var conversation: Bool?
+        @Option(help: ArgumentHelp("Agent whose conversations it may use; '' for none. Repeatable.", valueName: "id"))
+        var conversationAgents: [String] = []
         @Option(help: .duration("Delete a conversation this long after its last turn; 0 for never."))
         var idleSeconds: TimeSpan?
         @Option(help: "Days for which completed tasks can be backtested, up to 365; 0 records nothing. Needs a queue.")
@@ -99,6 +101,9 @@ struct AgentsCommand: ParsableCommand {
             body["cancel_grace_seconds"] = cancelGraceSeconds.map { .integer(Int64($0.wholeSeconds)) }
             body["replay_model_calls"] = replayModelCalls.map(JSONValue.bool)
             body["conversation"] = conversation.map(JSONValue.bool)
+            if !conversationAgents.isEmpty {
+                body["conversation_agents"] = .array(conversationAgents.filter { !$0.isEmpty }.map(JSONValue.string))
+            }
             body["idle_seconds"] = idleSeconds.map { .integer(Int64($0.wholeSeconds)) }
             body["record_days"] = recordDays.map(JSONValue.integer)
             body["shared"] = shared.map(JSONValue.bool)

@@ -24,14 +24,16 @@ struct InputOptions: ParsableArguments {
     /// Secrets and earlier tasks exist only on a node that stays.
     var needCluster: Bool { secret != nil || baseline != nil && baselineFile == nil }
 
-    /// The names of the members that `members(on:)` returns.
+    /// The names of the members that `members(on:for:)` returns.
     var memberNames: [String] {
         (secret == nil ? [] : ["secret"])
             + (baseline == nil ? [] : [baselineFile == nil ? "baseline_task_id" : "baseline_file"])
     }
 
     /// For the body of `POST /api/v1/tasks`. It uploads a baseline file.
-    func members(on client: ClusterClient) async throws(CommandFailure) -> [String: JSONValue] {
+    func members(
+        on client: ClusterClient, for customer: CustomerLabel?
+    ) async throws(CommandFailure) -> [String: JSONValue] {
         var members: [String: JSONValue] = [:]
         members["secret"] = secret.map(JSONValue.string)
         if let path = baselineFile {
@@ -40,7 +42,7 @@ struct InputOptions: ParsableArguments {
             } catch {
                 throw CommandFailure(code: .usage, message: "--baseline: \(error)")
             }
-            members["baseline_file"] = .string(try await client.uploadTarget(path))
+            members["baseline_file"] = .string(try await client.uploadTarget(path, for: customer))
         } else if let baseline {
             members["baseline_task_id"] = .string(try await client.taskID(baseline))
         }

@@ -57,10 +57,14 @@ struct NewTask: ParsableArguments {
 
     /// What was given, as members of the body of `POST /api/v1/tasks`; a title always goes with a type.
     /// - Parameter currentType: the type of the task that these options change.
-    func members(on client: ClusterClient, currentType: String? = nil) async throws -> [String: JSONValue] {
+    func members(
+        on client: ClusterClient, currentType: String? = nil, customer: String? = nil
+    ) async throws -> [String: JSONValue] {
         let values = try await ParameterArguments(parameter).values(
             type: type ?? currentType, agents: agent, on: client)
-        return try await members(with: values).merging(inputs.members(on: client)) { $1 }
+        var members = try members(with: values)
+        members["customer"] = customer.map(JSONValue.string)
+        return try await members.merging(inputs.members(on: client, for: CustomerLabel(task: members))) { $1 }
     }
 
     /// The names of those members.

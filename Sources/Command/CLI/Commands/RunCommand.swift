@@ -53,6 +53,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Upload nothing: the target is a path in the cluster's workspace.")
     var remote: Bool = false
     @OptionGroup var inputs: InputOptions
+    @OptionGroup var customer: CustomerOption
     @OptionGroup var embedded: LocalNodeOptions
     @Option(help: "The cluster's URL; separate several with commas (default: $AMAS_URL).")
     var url: String?
@@ -202,7 +203,8 @@ struct RunCommand: AsyncParsableCommand {
             Terminal.error("note: \(target) is not on this machine, so the cluster reads it in its own workspace")
             return try await submit(target, to: client)
         }
-        return try await submit(client.uploadTarget(target), titled: target, paths: sarifPaths(), to: client)
+        let upload = try await client.uploadTarget(target, for: customer.label())
+        return try await submit(upload, titled: target, paths: sarifPaths(), to: client)
     }
 
     /// Nil unless a SARIF log will name files on this machine.
@@ -218,14 +220,15 @@ struct RunCommand: AsyncParsableCommand {
     ) async throws -> JSONValue {
         let title = [type, name ?? target].compactMap(\.self).joined(separator: " ").cut(toBytes: Self.titleBytes)
         var members: [String: JSONValue] = ["task_type": .string(type), "title": .string(title)]
-        members.merge(try await inputs.members(on: client)) { $1 }
+        members.merge(try await inputs.members(on: client, for: customer.label())) { $1 }
+        members["customer"] = customer.id.map(JSONValue.string)
         members["target"] = target.map(JSONValue.string)
         var parameters = try await ParameterArguments(parameter).values(type: type, agents: [], on: client)
         if test != nil, parameters[AgentDeclaration.fixParameter] == nil {
             parameters[AgentDeclaration.fixParameter] = true
         }
         members["parameters"] = JSONValue(members: parameters)
-        members["files"] = try await attachments.upload(to: client)
+        members["files"] = try await attachments.upload(to: client, for: customer.label())
         let body = JSONValue(members: members)
         let created = try await client.submit(
             task: body.written(), idempotencyKey: UUID().uuidString, headers: attachments.headers)

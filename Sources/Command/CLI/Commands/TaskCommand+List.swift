@@ -14,6 +14,7 @@ extension TaskCommand {
         @Option(help: "Only tasks with this status.") var status: String?
         @Option(help: "Only tasks of this type.") var type: String?
         @Option(help: "Only tasks of this team.") var team: String?
+        @Option(help: ArgumentHelp("Only tasks of this customer.", valueName: "id")) var customer: String?
         @Option(help: "Only tasks with this agent in their plan.") var agent: String?
         @Option(help: "Only tasks with a step in this queue.") var queue: String?
         @Option(help: ArgumentHelp("Only tasks with a step on this version.", valueName: "version"))
@@ -48,7 +49,7 @@ extension TaskCommand {
         func run() async throws {
             let filters: [(name: String, value: String?)] = [
                 ("status", status), ("task_type", type), ("team", team), ("agent", agent), ("created_by", createdBy),
-                ("priority", priority.map(String.init)), ("q", search), ("cursor", cursor),
+                ("priority", priority.map(String.init)), ("q", search), ("cursor", cursor), ("customer", customer),
                 ("queue", queue), ("version", workerVersion), ("parent_id", parent),
                 ("tag", tag.isEmpty ? nil : tag.joined(separator: ",")), ("children", noChildren ? "false" : nil),
                 ("created_after", try Self.time(createdAfter, "--created-after")),

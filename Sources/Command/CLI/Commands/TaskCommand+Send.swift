@@ -17,11 +17,7 @@ extension TaskCommand {
         @Option(help: "A repetition with the same key sends nothing.") var idempotencyKey: String?
 
         func run() async throws {
-            let text = value == "-" ? try InputFile.text(value) : value
-            let encoded = json ? Array(text.utf8) : JSONValue.string(text).written()
-            guard JSONValue.read(encoded) != nil else {
-                throw ValidationError("the message is not JSON; leave out --json to send it as text")
-            }
+            let encoded = try MessageArgument.json(of: value, isJSON: json)
             let body = JSONWriter.document { writer in
                 writer.object { writer in
                     writer.field("topic", topic)

@@ -10,6 +10,7 @@ extension TaskCommand {
             abstract: "Submit a task.", discussion: "Describe the task either with options or with --file, not both.")
 
         @OptionGroup var task: NewTask
+        @OptionGroup var customer: CustomerOption
         @Option(
             help: ArgumentHelp(
                 "JSON body for POST /api/v1/tasks, with an optional plan; - for standard input.",
@@ -29,7 +30,7 @@ extension TaskCommand {
         @OptionGroup var options: ClientOptions
 
         func validate() throws {
-            let members = try task.memberNames()
+            let members = try task.memberNames() + (customer.id == nil ? [] : ["customer"])
             if file != nil, !members.isEmpty {
                 throw ValidationError(
                     "--file describes the whole task: set \(members.joined(separator: ", ")) in the file")
@@ -54,7 +55,7 @@ extension TaskCommand {
             // A file's own bytes: what the API finds wrong is there, and numbers and the order of members stay.
             var body =
                 if let file { try Array(InputFile.text(file).utf8) } else {
-                    try AgentJSON.encode(await task.members(on: client))
+                    try AgentJSON.encode(await task.members(on: client, customer: customer.id))
                 }
             let key = idempotencyKey ?? UUID().uuidString
             var retryOptions = "--idempotency-key \(key)"
@@ -62,7 +63,7 @@ extension TaskCommand {
                 guard var members = JSONValue.read(body)?.objectValue, members["target"] == nil else {
                     throw ValidationError("with --upload, the task must be a JSON object without a target")
                 }
-                let target = try await client.uploadTarget(upload)
+                let target = try await client.uploadTarget(upload, for: CustomerLabel(task: members))
                 members["target"] = .string(target)
                 (body, retryOptions) = (try AgentJSON.encode(members), "\(retryOptions), and the target \(target)")
             }
@@ -70,7 +71,7 @@ extension TaskCommand {
                 guard var members = JSONValue.read(body)?.objectValue, members["files"] == nil else {
                     throw ValidationError("with --attach, the task must be a JSON object without files")
                 }
-                members["files"] = try await attachments.upload(to: client)
+                members["files"] = try await attachments.upload(to: client, for: CustomerLabel(task: members))
                 body = try AgentJSON.encode(members)
             }
             let created: JSONValue

@@ -28,13 +28,20 @@ struct UploadsCommand: ParsableCommand {
             abstract: "Upload a file or directory, and print upload:ID for a task's target or parameter.",
             discussion: "A directory is packed without the files that .gitignore excludes.")
         @Argument(help: "A file, an archive or a directory.") var path: String
+        @OptionGroup var customer: CustomerOption
+        @Option(help: "The team whose customer it is (default: it is yours).") var team: String?
         @OptionGroup var options: ClientOptions
 
+        func validate() throws {
+            if team != nil, customer.id == nil { throw ValidationError("--team needs --customer") }
+        }
+
         func run() async throws {
+            let label = customer.label(team: team)
             guard options.output == .table else {
-                return TaskPrinting.printJSON(try await options.client().upload(path))
+                return TaskPrinting.printJSON(try await options.client().upload(path, for: label))
             }
-            Terminal.output(try await options.client().uploadTarget(path))
+            Terminal.output(try await options.client().uploadTarget(path, for: label))
         }
     }
 

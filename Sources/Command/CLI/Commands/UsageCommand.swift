@@ -18,6 +18,7 @@ struct UsageCommand: ParsableCommand {
         @Option(name: .long, help: "Only calls of this user.") var user: String?
         @Option(name: .long, help: "Only calls of the API key with this ID.") var key: String?
         @Option(name: .long, help: "Only calls of this team.") var team: String?
+        @Option(help: ArgumentHelp("Only calls for this customer.", valueName: "id")) var customer: String?
         @Option(name: .long, help: "Only calls to this model.") var model: String?
         @Option(name: .long, help: "Only calls to this provider.") var provider: String?
         @Option(name: .long, help: "Only calls of this agent.") var agent: String?
@@ -42,7 +43,7 @@ struct UsageCommand: ParsableCommand {
             let items = [
                 ("from", from.flatMap(Self.time)), ("to", to.flatMap(Self.time)), ("user", user), ("key", key),
                 ("team", team), ("model", model), ("provider", provider), ("agent", agent), ("tag", tag),
-                ("status", status), ("version", workerVersion),
+                ("status", status), ("version", workerVersion), ("customer", customer),
             ]
             let pairs = (items + others).compactMap { name, value in value.map { "\(name)=\($0.percentEncoded)" } }
             return pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&")

@@ -22,6 +22,7 @@ struct ChatCommand: AsyncParsableCommand {
     @OptionGroup var owner: ConversationOwner
     @Argument(help: "Agent ID.") var agent: String
     @Argument(help: "The conversation's key (default: a new one).") var key: String?
+    @OptionGroup var customer: CustomerOption
     @OptionGroup var attachments: AttachmentOptions
     @Option(help: ArgumentHelp("Write the files of the replies to this directory.", valueName: "dir"))
     var artifacts: String?
@@ -32,8 +33,8 @@ struct ChatCommand: AsyncParsableCommand {
         if self.key == nil { Terminal.error("the key of this conversation is \(key)") }
         let input = BlockingThreads(name: "amas-input", threads: 1, waiting: 1)
         var unfinished = 0
-        var unsent = try await attachments.upload(to: client) { name in
-            owner.path(agent: agent, key: key, suffix: "/files", query: [name])
+        var unsent = try await attachments.upload(to: client, for: customer.label()) { query in
+            owner.path(agent: agent, key: key, suffix: "/files", query: query)
         }
         var files = ResultFiles(directory: artifacts)
         var hasUnsavedFiles = false
@@ -41,6 +42,7 @@ struct ChatCommand: AsyncParsableCommand {
             guard !line.allSatisfy(\.isWhitespace) else { continue }
             var message: [String: JSONValue] = ["value": .string(line)]
             message["files"] = unsent
+            message["customer"] = customer.id.map(JSONValue.string)
             var headers = [HTTPHeader("idempotency-key", UUID().uuidString)]
             if unsent != nil { headers += attachments.headers }
             unsent = nil

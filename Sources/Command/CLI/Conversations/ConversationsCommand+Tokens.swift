@@ -11,6 +11,8 @@ extension ConversationsCommand {
             abstract: "Print a new token with which a web page uses one conversation.")
         @OptionGroup var options: ClientOptions
         @OptionGroup var name: Name
+        @OptionGroup var customer: CustomerOption
+        @Flag(help: "Let it offer messages to the running turn, with if_busy steer.") var steer = false
         @Option(help: "Its lifetime (default: 3600).") var seconds: Int64?
         @Option(help: "What its turns and their children may cost in sum (default: 1).") var budgetUsd: Double?
         @Option(help: "Messages in sum (default: 200).") var messages: Int64?
@@ -29,6 +31,8 @@ extension ConversationsCommand {
             var fields = name.fields
             for (field, count) in counts { fields[field] = count.map { .integer($0) } }
             fields["budget_usd"] = budgetUsd.map { .number($0) }
+            fields["customer"] = customer.id.map(JSONValue.string)
+            if steer { fields["steer"] = true }
             let created = try await options.client().request(.post, tokensPath, body: JSONValue(members: fields)).body
             guard options.output == .table else { return TaskPrinting.printJSON(created) }
             Terminal.output(TaskPrinting.plain(created["token"]))

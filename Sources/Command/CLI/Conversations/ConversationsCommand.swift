@@ -5,8 +5,11 @@ import Node
 
 struct ConversationsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "conversations", abstract: "List, read and delete conversations.",
-        subcommands: [List.self, Get.self, History.self, Token.self, RevokeTokens.self, Delete.self, AcceptLoss.self],
+        commandName: "conversations", abstract: "List, read, message, repair and delete conversations.",
+        subcommands: [
+            List.self, Get.self, History.self, Send.self, Retry.self, Replace.self, Token.self, RevokeTokens.self,
+            Delete.self, AcceptLoss.self,
+        ],
         defaultSubcommand: List.self)
 
     struct Name: ParsableArguments {
@@ -23,9 +26,19 @@ struct ConversationsCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the conversations that you may use.")
         @OptionGroup var options: ClientOptions
         @Option(help: "Only those of this agent.") var agent: String?
+        @Option(help: "Only those with exactly this key.") var key: String?
+        @Option(help: ArgumentHelp("Only those of this customer.", valueName: "id")) var customer: String?
+        @Option(help: "Only those of this team.") var team: String?
+        @Option(help: "Only those of this user.") var user: String?
+        @Option(help: "Only those with this status: failed or waiting_approval.") var status: String?
 
         func run() async throws {
-            let path = "/api/v1/conversations" + (agent.map { "?agent=\($0.percentEncoded)" } ?? "")
+            let filters = [
+                ("agent", agent), ("key", key), ("customer", customer), ("team", team), ("user", user),
+                ("status", status),
+            ]
+            let query = filters.compactMap { name, value in value.map { "\(name)=\($0.percentEncoded)" } }
+            let path = "/api/v1/conversations" + (query.isEmpty ? "" : "?\(query.joined(separator: "&"))")
             let list = try await options.client().list(path, "conversations", summing: "unreadable")
             if let omitted = list["unreadable"]?.integerValue, omitted > 0 {
                 Terminal.error("not listed, because they cannot be decrypted: \(omitted); see amas keyring list")
@@ -34,9 +47,10 @@ struct ConversationsCommand: AsyncParsableCommand {
             let rows = (list["conversations"]?.arrayValue ?? []).map { conversation -> [String] in
                 let fields = ["agent", "key", "user", "team", "turns", "updated_at"]
                 let state = conversation["state_lost"] == true ? "may be outdated" : "current"
-                return fields.map { TaskPrinting.plain(conversation[$0]) } + [state]
+                let details = ["status", "customer"].map { TaskPrinting.plain(conversation[$0]) }
+                return fields.map { TaskPrinting.plain(conversation[$0]) } + [state] + details
             }
-            let header = ["AGENT", "KEY", "USER", "TEAM", "TURNS", "LAST ACTIVITY", "STATE"]
+            let header = ["AGENT", "KEY", "USER", "TEAM", "TURNS", "LAST ACTIVITY", "STATE", "STATUS", "CUSTOMER"]
             Terminal.output(Terminal.table([header] + rows))
         }
     }

@@ -33,17 +33,19 @@ struct AttachmentOptions: ParsableArguments {
         }
     }
 
-    /// - Parameter route: the path of an upload route, given the query parameter with the file's name.
+    /// - Parameter route: the path of an upload route, given the query parameters that describe the file.
     /// - Returns: the member `files` of a task or a message; nil without attachments.
     func upload(
-        to client: ClusterClient, route: (String) -> String = { "/api/v1/files?\($0)" }
+        to client: ClusterClient, for customer: CustomerLabel?,
+        route: ([String]) -> String = { "/api/v1/files?\($0.joined(separator: "&"))" }
     ) async throws(CommandFailure) -> JSONValue? {
         guard !attach.isEmpty else { return nil }
         var references: [JSONValue] = []
         for path in attach {
             let name = path.split(separator: "/").last.map(String.init) ?? path
             do throws(CommandFailure) {
-                let stored = try await client.send(path, as: name, to: route("name=\(name.percentEncoded)"))
+                let query = ["name=\(name.percentEncoded)"] + (customer?.query ?? [])
+                let stored = try await client.send(path, as: name, to: route(query))
                 references.append(stored.response)
             } catch {
                 throw CommandFailure(code: error.code, message: "cannot attach \(path): \(error.message)")

@@ -19,22 +19,59 @@ struct AGUIEncoder: ChatEncoder {
     var earlier: [JSONValue]
     /// The client has other messages than `earlier`.
     var needsSnapshot: Bool
-
-    private var snapshot: JSONValue { ["type": "MESSAGES_SNAPSHOT", "messages": .array(earlier)] }
+    /// The IDs of the client's messages after `earlier`.
+    let laterIDs: [String]
 
     func start(_ reply: Reply) -> [JSONValue] {
         let started: JSONValue = ["type": "RUN_STARTED", "threadId": .string(threadID), "runId": .string(runID)]
-        return needsSnapshot ? [started, snapshot] : [started]
+        return needsSnapshot ? [started, snapshot(takingBack: laterIDs, of: reply)] : [started]
+    }
+
+    /// A client keeps its reasoning and activity messages unless the snapshot has one of that role. So the snapshot has
+    /// the reasoning without its text, and empty messages that keep the places of the parts between those messages.
+    private func snapshot(takingBack ids: [String], of reply: Reply) -> JSONValue {
+        let held = Set(ids)
+        let end = reply.parts.lastIndex { $0.stableID != nil }.map { $0 + 1 } ?? 0
+        var messages = earlier
+        for index in 0..<end where held.contains(reply.id(ofPart: index)) {
+            let id = reply.id(ofPart: index)
+            switch reply.parts[index] {
+            case .reasoning: messages.append(Self.reasoning("", id: id))
+            case .text: messages.append(["id": .string(id), "role": "assistant", "content": ""])
+            case .tool: messages.append(["id": .string(id), "role": "assistant", "toolCalls": []])
+            case .source, .namedData, .data, .file: break
+            }
+        }
+        if !messages.contains(where: { $0["role"] == "reasoning" }),
+            let discarded = ids.first(where: { ChatID($0)?.detail.hasPrefix("\(ChatID.reasoning):") == true })
+        {
+            messages.append(Self.reasoning("", id: discarded))
+        }
+        return ["type": "MESSAGES_SNAPSHOT", "messages": .array(messages)]
     }
 
     func events(for change: ReplyChange, in reply: Reply) -> [JSONValue] {
         switch change {
-        case .reset: return [snapshot]
-        case .textStarted(let id):
+        case .reset(let sent): return [snapshot(takingBack: sent, of: reply)]
+        case .textStarted(.text, let id):
             return [["type": "TEXT_MESSAGE_START", "messageId": .string(id), "role": "assistant"]]
-        case .textAdded(let id, let text):
+        case .textAdded(.text, let id, let text):
             return [["type": "TEXT_MESSAGE_CONTENT", "messageId": .string(id), "delta": .string(text)]]
-        case .textEnded(let id): return [["type": "TEXT_MESSAGE_END", "messageId": .string(id)]]
+        case .textEnded(.text, let id): return [["type": "TEXT_MESSAGE_END", "messageId": .string(id)]]
+        case .textStarted(.reasoning, let id):
+            return [
+                ["type": "REASONING_START", "messageId": .string(id)],
+                ["type": "REASONING_MESSAGE_START", "messageId": .string(id), "role": "reasoning"],
+            ]
+        case .textAdded(.reasoning, let id, let text):
+            return [["type": "REASONING_MESSAGE_CONTENT", "messageId": .string(id), "delta": .string(text)]]
+        case .textEnded(.reasoning, let id):
+            return [
+                ["type": "REASONING_MESSAGE_END", "messageId": .string(id)],
+                ["type": "REASONING_END", "messageId": .string(id)],
+            ]
+        case .source(let id, let source): return [Activity(source).event(id: id)]
+        case .namedData(let id, let data): return [Activity(data).event(id: id)]
         case .data(let value): return [["type": "CUSTOM", "name": "item", "value": value]]
         case .file(let file): return [["type": "CUSTOM", "name": "file", "value": Self.description(of: file)]]
         case .toolCalled(let id, let tool):
@@ -60,7 +97,7 @@ struct AGUIEncoder: ChatEncoder {
         case .failed: [error("failed", Reply.failure)]
         case .cancelled:
             [hasProtocolVersion ? finished(["type": "cancelled"]) : error("cancelled", "The reply was stopped.")]
-        case .completed: [finished(["type": "success"])]
+        case .completed, .rejected: [finished(["type": "success"])]
         case .waitingApproval: [finished(["type": "interrupt", "interrupts": .array(interrupts(of: reply))])]
         }
     }
@@ -83,24 +120,31 @@ struct AGUIEncoder: ChatEncoder {
         }
     }
 
-    static func messages(of exchange: Exchange) -> [JSONValue] {
-        let text: [JSONValue] = exchange.text.isEmpty ? [] : [["type": "text", "text": .string(exchange.text)]]
-        var messages: [JSONValue] = [
-            [
-                "id": .string(exchange.messageID), "role": "user", "name": .string(exchange.sender),
-                "content": exchange.files.isEmpty
-                    ? .string(exchange.text) : .array(text + exchange.files.map { part($0) }),
-            ]
+    static func userMessage(_ message: Exchange.Message) -> JSONValue {
+        let text: [JSONValue] = message.text.isEmpty ? [] : [["type": "text", "text": .string(message.text)]]
+        return [
+            "id": .string(message.id), "role": "user", "name": .string(message.sender),
+            "content": message.files.isEmpty ? .string(message.text) : .array(text + message.files.map { part($0) }),
         ]
+    }
+
+    private static func reasoning(_ text: String, id: String) -> JSONValue {
+        ["id": .string(id), "role": "reasoning", "content": .string(text)]
+    }
+
+    static func messages(of exchange: Exchange) -> [JSONValue] {
+        var messages = exchange.messages.map(userMessage)
         for (index, part) in exchange.reply.parts.enumerated() {
             let id = exchange.reply.id(ofPart: index)
             switch part {
             case .text(let text): messages.append(["id": .string(id), "role": "assistant", "content": .string(text)])
+            case .reasoning(_, let text): messages.append(reasoning(text, id: id))
+            case .source(_, let source): messages.append(Activity(source).message(id: id))
+            case .namedData(_, let data): messages.append(Activity(data).message(id: id))
             case .data: break
             case .file(let file):
                 // An assistant's message can have only text.
-                messages.append(
-                    ["id": .string(id), "role": "activity", "activityType": "file", "content": description(of: file)])
+                messages.append(Activity(type: "file", content: description(of: file)).message(id: id))
             case .tool(let tool):
                 let function: JSONValue = ["name": .string(tool.name), "arguments": .string(tool.arguments.jsonText)]
                 let call: JSONValue = ["id": .string(id), "type": "function", "function": function]
@@ -142,6 +186,31 @@ struct AGUIEncoder: ChatEncoder {
         case .failed: .string(Reply.toolFailure)
         case .finished(let value): .string(value.stringValue ?? value.jsonText)
         }
+    }
+}
+
+/// Structured content between the messages of a chat. A later one with the same ID replaces it.
+private struct Activity {
+    let type: String
+    /// The protocol requires an object.
+    let content: JSONValue
+
+    func event(id: String) -> JSONValue {
+        ["type": "ACTIVITY_SNAPSHOT", "messageId": .string(id), "activityType": .string(type), "content": content]
+    }
+
+    func message(id: String) -> JSONValue {
+        ["id": .string(id), "role": "activity", "activityType": .string(type), "content": content]
+    }
+}
+
+extension Activity {
+    fileprivate init(_ source: TypedItem.Source) {
+        self.init(type: "source", content: JSONValue(members: source.members))
+    }
+
+    fileprivate init(_ data: TypedItem.NamedData) {
+        self.init(type: data.name, content: data.value.objectValue == nil ? ["value": data.value] : data.value)
     }
 }
 

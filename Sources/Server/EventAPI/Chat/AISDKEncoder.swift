@@ -20,9 +20,12 @@ struct AISDKEncoder: ChatEncoder {
     func events(for change: ReplyChange, in reply: Reply) -> [JSONValue] {
         switch change {
         case .reset: return [["type": "reset-step"]]
-        case .textStarted(let id): return [["type": "text-start", "id": .string(id)]]
-        case .textAdded(let id, let text): return [["type": "text-delta", "id": .string(id), "delta": .string(text)]]
-        case .textEnded(let id): return [["type": "text-end", "id": .string(id)]]
+        case .textStarted(let kind, let id): return [["type": .string("\(kind.rawValue)-start"), "id": .string(id)]]
+        case .textAdded(let kind, let id, let text):
+            return [["type": .string("\(kind.rawValue)-delta"), "id": .string(id), "delta": .string(text)]]
+        case .textEnded(let kind, let id): return [["type": .string("\(kind.rawValue)-end"), "id": .string(id)]]
+        case .source(let id, let source): return [Self.part(source, id: id)]
+        case .namedData(_, let data): return [Self.part(data)]
         case .data(let value): return [["type": "data-item", "data": value]]
         case .file(let file): return [Self.part(file)]
         case .toolCalled(let id, let tool):
@@ -52,7 +55,7 @@ struct AISDKEncoder: ChatEncoder {
             case .running: ["type": "error", "errorText": .string(Reply.interruption)]
             case .failed: ["type": "error", "errorText": .string(Reply.failure)]
             case .cancelled: ["type": "abort"]
-            case .completed: ["type": "finish", "finishReason": "stop"]
+            case .completed, .rejected: ["type": "finish", "finishReason": "stop"]
             case .waitingApproval: ["type": "finish", "finishReason": "tool-calls"]
             }
         return [
@@ -62,18 +65,30 @@ struct AISDKEncoder: ChatEncoder {
 
     static func messages(of exchange: Exchange) -> [JSONValue] {
         let reply = exchange.reply
-        let text: JSONValue = ["type": "text", "text": .string(exchange.text)]
-        let sent = exchange.files.map(part) + (exchange.text.isEmpty && !exchange.files.isEmpty ? [] : [text])
         let step: JSONValue = ["type": "step-start"]
         let parts = [step] + reply.parts.indices.map { part($0, of: reply) }
-        let sender: JSONValue = ["sender": .string(exchange.sender)]
-        return [
-            ["id": .string(exchange.messageID), "role": "user", "metadata": sender, "parts": .array(sent)],
-            [
-                "id": .string(reply.taskID), "role": "assistant", "metadata": metadata(reply.status),
-                "parts": .array(parts),
-            ],
+        let answer: JSONValue = [
+            "id": .string(reply.taskID), "role": "assistant", "metadata": metadata(reply.status),
+            "parts": .array(parts),
         ]
+        return exchange.messages.map(userMessage) + [answer]
+    }
+
+    private static func userMessage(_ message: Exchange.Message) -> JSONValue {
+        let text: JSONValue = ["type": "text", "text": .string(message.text)]
+        let parts = message.files.map(part) + (message.text.isEmpty && !message.files.isEmpty ? [] : [text])
+        let sender: JSONValue = ["sender": .string(message.sender)]
+        return ["id": .string(message.id), "role": "user", "metadata": sender, "parts": .array(parts)]
+    }
+
+    private static func part(_ source: TypedItem.Source, id: String) -> JSONValue {
+        JSONValue(members: source.members.merging(["type": "source-url", "sourceId": .string(id)]) { $1 })
+    }
+
+    private static func part(_ data: TypedItem.NamedData) -> JSONValue {
+        var members: [String: JSONValue] = ["type": .string("data-\(data.name)"), "data": data.value]
+        members["id"] = data.id.map(JSONValue.string)
+        return JSONValue(members: members)
     }
 
     /// Of a streamed part, the client keeps `providerMetadata`, but not `filename`.
@@ -91,6 +106,11 @@ struct AISDKEncoder: ChatEncoder {
         switch reply.parts[index] {
         case .text(let text):
             return ["type": "text", "text": .string(text), "state": reply.status == .running ? "streaming" : "done"]
+        case .reasoning(_, let text):
+            let isOpen = reply.status == .running && index == reply.parts.count - 1
+            return ["type": "reasoning", "text": .string(text), "state": isOpen ? "streaming" : "done"]
+        case .source(let id, let source): return part(source, id: id)
+        case .namedData(_, let data): return part(data)
         case .data(let value): return ["type": "data-item", "data": value]
         case .file(let file): return part(file)
         case .tool(let tool):

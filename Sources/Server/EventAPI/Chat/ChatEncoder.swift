@@ -3,11 +3,18 @@ import JSON
 
 /// One step from what a client has of a reply towards its current form.
 enum ReplyChange {
-    /// The client must drop all parts.
-    case reset
-    case textStarted(id: String)
-    case textAdded(id: String, String)
-    case textEnded(id: String)
+    enum TextKind: String {
+        case text, reasoning
+    }
+
+    /// The client must drop all parts, which have these IDs.
+    case reset(sent: [String])
+    case textStarted(TextKind, id: String)
+    case textAdded(TextKind, id: String, String)
+    case textEnded(TextKind, id: String)
+    case source(id: String, TypedItem.Source)
+    /// New, or in place of the part with the same ID.
+    case namedData(id: String, TypedItem.NamedData)
     case toolCalled(id: String, Reply.Tool)
     /// The tool is no longer running.
     case toolChanged(id: String, Reply.Tool)
@@ -16,13 +23,15 @@ enum ReplyChange {
 
     /// Splits a long text between its Unicode scalars, so that only one piece at a time needs to be encoded.
     var pieces: [ReplyChange] {
-        guard case .textAdded(let id, let text) = self, text.utf8.count > ReaderMemory.pieceBytes else { return [self] }
+        guard case .textAdded(let kind, let id, let text) = self, text.utf8.count > ReaderMemory.pieceBytes else {
+            return [self]
+        }
         var pieces: [ReplyChange] = []
         var rest = text.utf8[...]
         while !rest.isEmpty {
             var end = rest.prefix(ReaderMemory.pieceBytes).endIndex
             while end < rest.endIndex, UTF8.isContinuation(rest[end]) { end = rest.index(after: end) }
-            pieces.append(.textAdded(id: id, String(decoding: rest[..<end], as: UTF8.self)))
+            pieces.append(.textAdded(kind, id: id, String(decoding: rest[..<end], as: UTF8.self)))
             rest = rest[end...]
         }
         return pieces
@@ -45,26 +54,38 @@ protocol ChatEncoder: Sendable {
 
 /// Remembers how much of a reply one client has.
 struct ReplyProgress {
+    private struct OpenText {
+        let kind: ReplyChange.TextKind
+        let index: Int
+        var sentBytes = 0
+    }
+
     private var edition = 0
-    private var partCount = 0
-    private var openText: (index: Int, bytes: Int)?
+    /// The ID of each part that was sent.
+    private var sent: [String] = []
+    private var replacementCount = 0
+    private var openText: OpenText?
     private var runningTools: [Int] = []
 
     mutating func advance(to reply: Reply) -> [ReplyChange] {
         var changes: [ReplyChange] = []
         if reply.edition != edition {
-            if partCount > 0 { changes = closeText(of: reply) + [.reset] }
+            if !sent.isEmpty { changes = closeText() + [.reset(sent: sent)] }
             self = ReplyProgress()
             edition = reply.edition
         }
-        changes += continueText(of: reply) + finishTools(of: reply)
-        for index in partCount..<reply.parts.count {
-            changes += closeText(of: reply)
+        changes += continueText(of: reply) + finishTools(of: reply) + replaceData(of: reply)
+        for index in sent.count..<reply.parts.count {
+            changes += closeText()
             let id = reply.id(ofPart: index)
+            sent.append(id)
             switch reply.parts[index] {
-            case .text:
-                openText = (index, 0)
-                changes += [.textStarted(id: id)] + continueText(of: reply)
+            case .text, .reasoning:
+                let kind: ReplyChange.TextKind = reply.parts[index].isText ? .text : .reasoning
+                openText = OpenText(kind: kind, index: index)
+                changes += [.textStarted(kind, id: id)] + continueText(of: reply)
+            case .source(_, let source): changes.append(.source(id: id, source))
+            case .namedData(_, let data): changes.append(.namedData(id: id, data))
             case .tool(let tool):
                 runningTools.append(index)
                 changes += [.toolCalled(id: id, tool)] + finishTools(of: reply)
@@ -72,20 +93,30 @@ struct ReplyProgress {
             case .file(let file): changes.append(.file(file))
             }
         }
-        partCount = reply.parts.count
-        return reply.status == .running ? changes : changes + closeText(of: reply)
+        return reply.status == .running ? changes : changes + closeText()
     }
 
     private mutating func continueText(of reply: Reply) -> [ReplyChange] {
-        guard let (index, bytes) = openText, case .text(let text) = reply.parts[index], text.utf8.count > bytes else {
-            return []
-        }
-        openText = (index, text.utf8.count)
-        return [.textAdded(id: reply.id(ofPart: index), String(decoding: text.utf8.dropFirst(bytes), as: UTF8.self))]
+        guard let open = openText, let text = reply.parts[open.index].streamedText, text.utf8.count > open.sentBytes
+        else { return [] }
+        openText?.sentBytes = text.utf8.count
+        let added = String(decoding: text.utf8.dropFirst(open.sentBytes), as: UTF8.self)
+        return [.textAdded(open.kind, id: sent[open.index], added)]
     }
 
-    private mutating func closeText(of reply: Reply) -> [ReplyChange] {
-        openText.take().map { [.textEnded(id: reply.id(ofPart: $0.index))] } ?? []
+    private mutating func closeText() -> [ReplyChange] {
+        guard let open = openText.take() else { return [] }
+        return [.textEnded(open.kind, id: sent[open.index])]
+    }
+
+    /// Only the newest value of each part that the client has.
+    private mutating func replaceData(of reply: Reply) -> [ReplyChange] {
+        let places = Set(reply.replacements[replacementCount...]).filter(sent.indices.contains)
+        replacementCount = reply.replacements.count
+        return places.sorted().compactMap { index in
+            guard case .namedData(let id, let data) = reply.parts[index] else { return nil }
+            return .namedData(id: id, data)
+        }
     }
 
     private mutating func finishTools(of reply: Reply) -> [ReplyChange] {

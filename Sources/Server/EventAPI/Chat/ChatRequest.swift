@@ -3,7 +3,8 @@ import ClusterState
 import JSON
 import Storage
 
-/// What counts in the request of a chat client: its newest user message, and its decisions. No agent gets the rest.
+/// What counts in the request of a chat client: its newest user message, its context, and its decisions. No agent gets
+/// the rest.
 struct ChatRequest {
     struct Decision {
         let approval: ChatID
@@ -18,6 +19,11 @@ struct ChatRequest {
     let earlier: [JSONValue]
     let later: [JSONValue]
     private(set) var decisions: [Decision] = []
+    private(set) var busyPolicy = BusyPolicy.queue
+    /// The user has pressed the Retry button.
+    private(set) var asksForRetry = false
+    /// The turn whose reply the retry is to replace, if the client names it.
+    private(set) var replacedTask: String?
     /// The attachments that were taken out of a large body.
     private(set) var contents: [AttachmentFilter.Content] = []
     private(set) var scratch: ScratchFile?
@@ -37,6 +43,9 @@ struct ChatRequest {
 
     init(aiSDK call: Call, _ limits: APILimits) async throws(Problem) {
         try await self.init(call, limits)
+        busyPolicy = try BusyPolicy(body["if_busy"], field: "if_busy")
+        asksForRetry = body["trigger"] == "regenerate-message"
+        replacedTask = ChatID(body["messageId"]?.stringValue).flatMap { $0.detail.isEmpty ? $0.task : nil }
         for part in later.last?["parts"]?.arrayValue ?? [] where part["state"] == "approval-responded" {
             try addDecision(on: part["approval"]?["id"], part["approval"], field: "approval")
         }
@@ -44,6 +53,10 @@ struct ChatRequest {
 
     init(agUI call: Call, _ limits: APILimits) async throws(Problem) {
         try await self.init(call, limits)
+        busyPolicy = try BusyPolicy(body["forwardedProps"]?["if_busy"], field: "forwardedProps.if_busy")
+        // The protocol has no request for a retry.
+        asksForRetry = body["forwardedProps"]?["retry"] == true
+        replacedTask = repliedTask
         for entry in body["resume"]?.arrayValue ?? [] {
             let payload: JSONValue? = entry["status"] == "resolved" ? entry["payload"] : ["approved": false]
             try addDecision(on: entry["interruptId"], payload, field: "resume")
@@ -61,6 +74,9 @@ struct ChatRequest {
         }
         decisions.append(Decision(approval: approval, isApproved: isApproved, reason: reason))
     }
+
+    /// What the page has to say about itself. An AG-UI client sends an empty list if there is nothing.
+    var context: JSONValue? { body["context"].flatMap { $0 == .null || $0 == [] ? nil : $0 } }
 
     /// The turn of whose reply the client has a part.
     var repliedTask: String? { later.compactMap { ChatID($0["id"]?.stringValue) }.last?.task }
@@ -82,5 +98,17 @@ struct ChatRequest {
             throw .invalid("messages", "a message can have \(FileReference.maximumCount) files")
         }
         return (id, text, attachments)
+    }
+}
+
+/// The values of `if_busy` that a token may use.
+enum BusyPolicy: String, CaseIterable {
+    case queue, reject, steer
+
+    init(_ value: JSONValue?, field: String) throws(Problem) {
+        guard let policy = BusyPolicy(rawValue: (value ?? "queue").stringValue ?? "") else {
+            throw .invalid(field, "must be queue, reject or steer with a conversation token; cancel the turn to stop it")
+        }
+        self = policy
     }
 }

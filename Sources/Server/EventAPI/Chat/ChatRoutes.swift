@@ -18,6 +18,7 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
 
     private static let operations: [String: Operation] = [
         "create_turn": { try await $0.createTurn() },
+        "retry_turn": { try await $0.retryTurn() },
         "list_turns": { try await $0.listTurns() },
         "read_task": { try await $0.readTask() },
         "read_stream": { try await $0.readStream() },
@@ -30,6 +31,7 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
         "run_ag_ui_chat": { try await $0.runWithAGUI() },
         "list_ag_ui_messages": { try await $0.listMessages(with: AGUIEncoder.self) },
         "stop_chat": { try await $0.stopAll() },
+        "rate_chat_reply": { try await $0.rate() },
         "create_conversation_file": { try await $0.uploadFile() },
         "read_file": { try await $0.downloadFile() },
     ]
@@ -40,6 +42,7 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
     let commands: TaskCommands
     let privacy: JournalPolicy
     let reader: ConversationReader
+    let scores: ScoreWriter
     let files: FileStore?
     /// Where the attachments of a large request wait until it has arrived.
     private let scratchDirectory: String
@@ -57,6 +60,7 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
         self.events = events
         privacy = journal.policy
         reader = ConversationReader(api.context, journal: journal)
+        scores = ScoreWriter(api.context, history: api.database.history)
         self.files = files
         let registry = api.context.registry
         messages = registry.counter(
@@ -112,6 +116,10 @@ package final class ChatRoutes: RouteGroup, RequestHandler {
             route(
                 .post, "stop", "stop_chat", "Cancel the unfinished turns that were sent with tokens.",
                 [.init(204, "They are cancelled.")]),
+            route(
+                .post, "feedback", "rate_chat_reply", "Give a finished public turn the score visitor.",
+                body: .json(schema: "ChatFeedback", isOptional: false),
+                [.init(204, "The score is stored."), .init(409, "The turn has not finished.", schema: "Problem")]),
             Route(
                 method: .get, path: "\(FileLinks.path){file_id}", access: .open,
                 traits: RouteTraits(log: .failures, isConfidential: true), operation: "read_linked_file",
@@ -180,12 +188,27 @@ extension Schemas {
     private static let chatMessages = list(of: ["type": "object"])
 
     fileprivate static let chat: [NamedSchema] = [
-        ("AISDKRequest", object(["messages": chatMessages], required: ["messages"])),
+        (
+            "AISDKRequest",
+            object(
+                [
+                    "messages": chatMessages, "trigger": string, "context": anything,
+                    "if_busy": word(BusyPolicy.allCases.map(\.rawValue)),
+                ], required: ["messages"])
+        ),
         (
             "AGUIRequest",
             object(
-                ["threadId": string, "runId": string, "messages": chatMessages, "resume": anything],
-                required: ["threadId", "runId", "messages"])
+                [
+                    "threadId": string, "runId": string, "messages": chatMessages, "resume": anything,
+                    "context": anything, "forwardedProps": anything,
+                ], required: ["threadId", "runId", "messages"])
+        ),
+        (
+            "ChatFeedback",
+            object(
+                ["id": string, "rating": word(PublicConversation.ratings.keys.sorted())], required: ["id", "rating"],
+                isClosed: true)
         ),
         ("ChatMessages", record(["messages": chatMessages])),
     ]

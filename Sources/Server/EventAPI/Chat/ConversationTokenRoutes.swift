@@ -40,6 +40,8 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         var fields = nameFields
         fields["seconds"] = Schemas.whole(1...longestSeconds)
         fields["budget_usd"] = Schemas.dollars
+        fields["customer"] = Schemas.customer
+        fields["steer"] = Schemas.boolean
         fields["file_megabytes"] = Schemas.whole(0...mostFileMegabytes)
         for limit in counts { fields[limit.field] = Schemas.whole(1...limit.maximum) }
         return fields
@@ -94,11 +96,14 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         var fields = try fields(of: call, known: Self.tokenFields.keys.sorted())
         let seconds = fields.integer("seconds", 1...Int64(Self.longestSeconds)) ?? Self.defaultSeconds
         let bounds = tokenLimits(&fields)
+        let customer = fields.customer()
+        let maySteer = fields.flag("steer") ?? false
         let name = try await authorizedName(&fields, call)
         _ = try await submission.conversationAgent(name.agent, call)
         if bounds.fileMegabytes > 0 {
             try cluster.state.require(version: ClusterState.filesSince, for: "file_megabytes")
         }
+        if maySteer { try cluster.state.require(version: ClusterState.chatsSince, for: "steer") }
         // The holder would not be shown why the creator cannot send for this team.
         if name.user != call.caller.name {
             _ = try team(JSONNode(name.team.isEmpty ? .null : .string(name.team)), call)
@@ -113,6 +118,8 @@ package struct ConversationTokenRoutes: RouteGroup, RequestHandler {
         command.seconds = UInt32(seconds)
         command.spec.name = name
         command.spec.limits = bounds
+        command.spec.customer = try await submission.customer(customer, of: name, call)
+        command.spec.maySteer = maySteer
         command.spec.expiresWall = UInt64(clamping: clock().microsecondsSince1970 + seconds * 1_000_000)
         token.id = try await commit(command, call)
         return .json(status: 201) { json in

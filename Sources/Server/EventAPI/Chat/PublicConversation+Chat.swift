@@ -20,8 +20,8 @@ extension PublicConversation {
     /// It also sends a reply that has finished, because the client may have only its start.
     func resumeWithAISDK() async throws(Problem) -> Answer {
         let place = try routes.events.sockets.openStream(for: call.caller)
-        guard let key = try await turns(before: chatEnd, limit: 1).first?.key else { return Answer(status: 204) }
-        let reply = try await startOfReply(to: key)
+        guard let newest = try await chatTurns(before: chatEnd, limit: 1).first else { return Answer(status: 204) }
+        let reply = try await startOfReply(to: newest.turn.key)
         return stream(reply, with: AISDKEncoder(continuesMessage: false), place).markedForAISDK()
     }
 
@@ -32,7 +32,7 @@ extension PublicConversation {
         var encoder = AGUIEncoder(
             threadID: thread, runID: run, hasProtocolVersion: request.body["protocolVersion"]?.stringValue != nil,
             earlier: request.earlier.map { restoringAttachments(in: $0, of: request) },
-            needsSnapshot: !request.later.isEmpty)
+            needsSnapshot: !request.later.isEmpty, laterIDs: request.later.compactMap { $0["id"]?.stringValue })
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
         guard request.earlier.isEmpty else {
@@ -42,10 +42,10 @@ extension PublicConversation {
         var exchanges = try await exchanges(before: chatEnd, limit: ChatRoutes.defaultTurns)
         guard let last = exchanges.popLast() else {
             var empty = Reply(taskID: "", links: links)
-            empty.finish(as: .completed, result: nil)
+            empty.finish(with: TurnOutcome(status: .completed))
             return stream(empty, with: encoder, place)
         }
-        encoder.earlier = exchanges.flatMap(AGUIEncoder.messages) + AGUIEncoder.messages(of: last).prefix(1)
+        encoder.earlier = exchanges.flatMap(AGUIEncoder.messages) + last.messages.map(AGUIEncoder.userMessage)
         encoder.needsSnapshot = true
         return stream(last.reply, with: encoder, place)
     }

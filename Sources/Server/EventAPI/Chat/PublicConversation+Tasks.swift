@@ -13,12 +13,10 @@ import Telemetry
 extension PublicConversation {
     func createTurn() async throws(Problem) -> Answer {
         try requireOwnPath()
-        let body = try JSONNode.object(call.body, fields: ["value", "files", "if_busy"], limits, opaque: ["value"])
+        let body = try JSONNode.object(
+            call.body, fields: ["value", "files", "if_busy", "context"], limits, opaque: ["value", "context"])
         guard let value = body["value"] else { throw .invalid("value", "is required") }
-        let policy = body["if_busy"].map { $0.stringValue ?? "" } ?? "queue"
-        guard ["queue", "reject"].contains(policy) else {
-            throw .invalid("if_busy", "must be queue or reject with a conversation token; cancel the turn to stop it")
-        }
+        let policy = try BusyPolicy(body["if_busy"].map(JSONValue.init), field: "if_busy")
         guard case .array(let files) = body["files"]?.value ?? .array([]) else {
             throw .invalid("files", "must be an array of files")
         }
@@ -26,7 +24,13 @@ extension PublicConversation {
         defer { withExtendedLifetime(place) {} }
         let accepted = try await send(
             Array(call.body[value.range]), files: files.map { ($0["id"] ?? $0).stringValue ?? "" },
-            rejectsIfBusy: policy == "reject", key: call.idempotencyKey(limits: limits))
+            context: body["context"].map { Array(call.body[$0.range]) }, ifBusy: policy,
+            key: call.idempotencyKey(limits: limits))
+        return try await respond(with: accepted)
+    }
+
+    /// The task of a new turn, after the wait that the request prefers.
+    func respond(with accepted: TaskCommands.Accepted) async throws(Problem) -> Answer {
         let key = accepted.isReplayed ? try await turn(accepted.key.id).key : accepted.key
         try await wait(for: key)
         var answer = try await document(of: key, status: 201)
@@ -54,6 +58,8 @@ extension PublicConversation {
                     json.field("sender", element.turn.publicSender)
                     json.field("message", raw: element.message)
                     json.field("files", raw: routes.privacy.redacted(json: element.turn.files.json.written()))
+                    json.field("taken_by", element.turn.takenBy.isEmpty ? nil : element.turn.takenBy)
+                    json.field("retries", element.turn.retries.isEmpty ? nil : element.turn.retries)
                     json.field("created_at", WallTime(unsigned: element.turn.createdWall).rfc3339)
                 }
             }
@@ -105,7 +111,7 @@ extension PublicConversation {
     }
 
     /// A request that waits counts among the token's connections.
-    private func placeForWait() throws(Problem) -> SocketGate.Place? {
+    func placeForWait() throws(Problem) -> SocketGate.Place? {
         guard let seconds = try call.wait(limits: limits), seconds > 0 else { return nil }
         return try routes.events.sockets.openStream(for: call.caller)
     }
@@ -128,6 +134,7 @@ extension PublicConversation {
         return .json(status: status) { json in
             json.field("task_id", key.id)
             json.field("status", outcome.status.name)
+            if let taker = outcome.taker { json.field("taken_by", taker) }
             json.name("result")
             if let data = outcome.result { json.object { $0.field("data", raw: data) } } else { json.null() }
             json.name("approvals")

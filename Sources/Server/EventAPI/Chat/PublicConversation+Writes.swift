@@ -15,9 +15,13 @@ extension PublicConversation {
     /// - Parameter key: makes it safe to repeat, also with another token of the conversation.
     /// - Parameter files: the IDs of files that tokens have uploaded.
     func send(
-        _ value: [UInt8], files: [String], rejectsIfBusy: Bool = false, key: String? = nil, messageKey: UInt64 = 0
+        _ value: [UInt8], files: [String], context: [UInt8]?, ifBusy: BusyPolicy, key: String? = nil,
+        messageKey: UInt64 = 0
     ) async throws(Problem) -> TaskCommands.Accepted {
         try await authorize([.createTasks])
+        guard ifBusy != .steer || token.spec.maySteer else {
+            throw Problem(.forbidden, "this token cannot steer a turn; create it with steer")
+        }
         let limit = token.spec.limits.messageBytes
         guard value.count <= limit else {
             routes.refusals.with("size").increment()
@@ -28,7 +32,8 @@ extension PublicConversation {
             json.object { json in
                 json.field("value", raw: value)
                 if !files.isEmpty { json.field("files", strings: files) }
-                if rejectsIfBusy { json.field("if_busy", "reject") }
+                if let context { json.field("context", raw: context) }
+                if ifBusy != .queue { json.field("if_busy", ifBusy.rawValue) }
             }
         }
         var idempotency = key.map { IdempotencyKey($0, of: message) }
@@ -41,16 +46,20 @@ extension PublicConversation {
             if !accepted.isReplayed { routes.messages.increment() }
             return accepted
         } catch {
-            if !error.fields.isEmpty, error.fields.allSatisfy({ ["files", "value"].contains($0.field) }) {
+            if !error.fields.isEmpty, error.fields.allSatisfy({ ["context", "files", "value"].contains($0.field) }) {
                 throw error
             }
-            // These name the creator, its team or its key.
-            throw [.forbidden, .invalid, .overloaded].contains(error.code) ? Problem(error.code) : error
+            throw Self.withoutCreator(error)
         }
     }
 
+    /// Drops the details of problems that name the token's creator, its team or its key.
+    static func withoutCreator(_ problem: Problem) -> Problem {
+        [.forbidden, .invalid, .overloaded].contains(problem.code) ? Problem(problem.code) : problem
+    }
+
     /// Apply decides. This keeps a message that it would reject out of the log.
-    private func requireAllowance() throws(Problem) {
+    func requireAllowance() throws(Problem) {
         let state = cluster.state
         guard let limit = state.refusal(ofMessageFrom: token, at: moment(in: state).cluster) else { return }
         routes.refusals.with(limit == .tokenSpent ? "spent" : limit == .tokenTooFast ? "rate" : "queue").increment()
@@ -106,12 +115,11 @@ extension PublicConversation {
     }
 
     /// The turn of a chat request's newest user message, which is sent unless it has been before.
-    func turn(for request: ChatRequest) async throws(Problem) -> TaskKey {
-        if let task = request.repliedTask { return try await turn(task).key }
+    func turn(ofNewestMessageIn request: ChatRequest) async throws(Problem) -> (key: TaskKey, isNew: Bool) {
         let message = try request.newestMessage()
         if let id = ChatID(message.id), id.detail == ChatID.message {
             let known = try await turn(id.task)
-            if try await text(of: known) == message.text { return known.key }
+            if try await text(of: known) == message.text { return (known.key, false) }
         }
         // A client keeps the ID of a message that its user edits.
         let files = try message.attachments.map { attachment throws(Problem) in
@@ -119,20 +127,25 @@ extension PublicConversation {
         }
         let identity = JSONValue.array(([message.id, message.text] + files).map(JSONValue.string))
         let key = Digest.sha256(identity.written()).prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
-        if let earlier = try await turn(ofMessage: key) { return earlier }
+        if let earlier = try await turn(ofMessage: key) { return (earlier, false) }
         do throws(Problem) {
             if !files.isEmpty { try requireAllowance() }
             for attachment in message.attachments { try await store(attachment, from: request) }
-            return try await send(JSONValue.string(message.text).written(), files: files, messageKey: key).key
+            // Pages have always sent a context, and must keep working during an upgrade.
+            let context = cluster.state.machineVersion >= ClusterState.chatsSince ? request.context : nil
+            let accepted = try await send(
+                JSONValue.string(message.text).written(), files: files, context: context?.written(),
+                ifBusy: request.busyPolicy, messageKey: key)
+            return (accepted.key, true)
         } catch {
             // Another request may have sent it meanwhile.
             guard let earlier = try await turn(ofMessage: key) else { throw error }
-            return earlier
+            return (earlier, false)
         }
     }
 
     /// Also nil if PostgreSQL is needed and down. The load of the conversation then cancels a repeated message.
-    private func turn(ofMessage key: UInt64) async throws(Problem) -> TaskKey? {
+    func turn(ofMessage key: UInt64) async throws(Problem) -> TaskKey? {
         let state = cluster.state
         var found = state.conversation(named: name, tenant: token.tenant).map { FoundConversation($0, in: state) }
         if found == nil { found = try? await routes.reader.find(name, tenant: token.tenant, in: state) }

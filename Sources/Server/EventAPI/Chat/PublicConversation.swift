@@ -18,6 +18,8 @@ struct PublicConversation: RequestHandler {
 
     /// One request looks no further for public turns.
     private static let examinedTurns = 1_000
+    /// So many turns after a page are searched for its turns' retries and taken messages.
+    private static let lookaheadTurns: UInt64 = 32
     /// A page ends with the turn that reaches this.
     static let pageBytes = 4 << 20
     /// Within this much of a reply, a client that connects late never sees what the agent has taken back.
@@ -71,24 +73,46 @@ struct PublicConversation: RequestHandler {
     }
 
     /// The newest first.
-    func turns(before end: UInt64 = .max, limit: Int) async throws(Problem) -> [Turn] {
+    /// - Parameter isIncluded: is called once for each public turn, in that order.
+    func turns(
+        before end: UInt64 = .max, limit: Int, where isIncluded: (Turn) -> Bool = { _ in true }
+    ) async throws(Problem) -> [Turn] {
         guard let found = try await routes.reader.find(name, tenant: token.tenant, in: cluster.state) else { return [] }
-        var records: [TurnRecord] = []
+        var turns: [Turn] = []
         var end = end
         var examined = 0
         var bytes = 0
-        while records.count < limit, examined < Self.examinedTurns, bytes < Self.pageBytes {
+        while turns.count < limit, examined < Self.examinedTurns, bytes < Self.pageBytes {
             let count = min(max(limit, examined), Self.examinedTurns - examined)
             let page = try await routes.reader.turns(of: found, before: end, limit: count)
             guard let oldest = page.last else { break }
-            records += page.filter(\.isPublic)
-            bytes = records.reduce(0) { $0 + Int($1.message.length) }
+            for record in page where record.isPublic {
+                guard let key = record.task else { continue }
+                let turn = Turn(key: key, record: record, state: found.state)
+                guard isIncluded(turn) else { continue }
+                turns.append(turn)
+                bytes += Int(record.message.length)
+            }
             examined += page.count
             end = UInt64(oldest.number)
         }
-        return records.prefix(limit).compactMap { record in
-            record.task.map { Turn(key: $0, record: record, state: found.state) }
+        return Array(turns.prefix(limit))
+    }
+
+    /// The turns that have a reply in a chat, the newest first, each with the turns whose messages it has taken. A turn
+    /// that has a retry is left out.
+    func chatTurns(before end: UInt64, limit: Int) async throws(Problem) -> [(turn: Turn, taken: [Turn])] {
+        var retried: Set<String> = []
+        var taken: [String: [Turn]] = [:]
+        let start = end + min(Self.lookaheadTurns, .max - end)
+        let shown = try await turns(before: start, limit: limit) { turn in
+            retried.insert(turn.record.retries)
+            guard !retried.contains(turn.key.id) else { return false }
+            guard !turn.record.takenBy.isEmpty else { return turn.record.number < end }
+            taken[turn.record.takenBy, default: []].append(turn)
+            return false
         }
+        return shown.map { ($0, taken[$0.key.id, default: []].reversed()) }
     }
 
     func message(of turn: Turn) async throws(Problem) -> [UInt8] {
@@ -101,12 +125,17 @@ struct PublicConversation: RequestHandler {
         return JSONValue.read(json)?.stringValue ?? String(decoding: json, as: UTF8.self)
     }
 
-    /// The status, and the JSON that the agent of a completed turn has returned.
-    func outcome(of key: TaskKey) async throws(Problem) -> (status: TaskStatus, result: [UInt8]?) {
+    func outcome(of key: TaskKey) async throws(Problem) -> TurnOutcome {
         let state = cluster.state
         let task = try await routes.events.tasks.document(key, state, isStrong: true)
-        guard task.status == .completed, let step = task.plan.first?.id else { return (task.status, nil) }
-        return (.completed, try await task.data(ofStep: step, files: routes.files, in: state))
+        var outcome = TurnOutcome(status: task.status)
+        outcome.isRejected = task.failure?.reason == FailureReason.rejected.name
+        guard task.status == .completed else { return outcome }
+        outcome.taker = task.execution.takenBy
+        if outcome.taker == nil, let step = task.plan.first?.id {
+            outcome.result = try await task.data(ofStep: step, files: routes.files, in: state)
+        }
+        return outcome
     }
 
     func approvals(of key: TaskKey, in state: ClusterState) async throws(Problem) -> [PublicApproval] {
@@ -127,9 +156,10 @@ struct PublicConversation: RequestHandler {
     }
 
     /// A reply that is cut at the limit counts as running.
-    func reply(to key: TaskKey, limit: Int = .max) async throws(Problem) -> Reply {
+    /// - Parameter id: the task that the IDs of its parts name, if that is another one.
+    func reply(to key: TaskKey, named id: String? = nil, limit: Int = .max) async throws(Problem) -> Reply {
         try await Problem.offLoop {
-            var reply = Reply(taskID: key.id, links: links)
+            var reply = Reply(taskID: id ?? key.id, links: links)
             while true {
                 let page = try await streams.page(of: key, from: reply.cursor)
                 try await add(page, of: key, to: &reply)
@@ -141,7 +171,13 @@ struct PublicConversation: RequestHandler {
     func add(_ page: StreamPage, of key: TaskKey, to reply: inout Reply) async throws(Problem) {
         reply.add(page)
         if let status = page.status {
-            return reply.finish(as: status, result: try await outcome(of: key).result)
+            var outcome = try await outcome(of: key)
+            // The task may have been resumed since the page was read.
+            outcome.status = status
+            guard let taker = outcome.taker else { return reply.finish(with: outcome) }
+            // The client may have the start of the taker's reply, whose IDs must not be used again.
+            reply = try await self.reply(to: turn(taker).key, named: reply.taskID)
+            return
         }
         let state = cluster.state
         guard !page.hasMore, let task = state.task(key), state.streamEnd(of: key) <= reply.cursor.offset,
@@ -155,7 +191,7 @@ struct PublicConversation: RequestHandler {
     func exchanges(before end: UInt64 = .max, limit: Int) async throws(Problem) -> [Exchange] {
         var exchanges: [Exchange] = []
         var bytes = 0
-        for turn in try await turns(before: end, limit: limit) where bytes < Self.pageBytes {
+        for (turn, taken) in try await chatTurns(before: end, limit: limit) where bytes < Self.pageBytes {
             let reply: Reply
             do throws(Problem) {
                 reply = try await self.reply(to: turn.key)
@@ -164,13 +200,18 @@ struct PublicConversation: RequestHandler {
                 guard error.code == .notFound else { throw error }
                 continue
             }
-            let exchange = Exchange(
-                text: try await text(of: turn), files: turn.record.files.map(links.link),
-                sender: turn.record.publicSender, reply: reply)
-            bytes += exchange.text.utf8.count + exchange.reply.byteCount
-            exchanges.append(exchange)
+            var messages: [Exchange.Message] = []
+            for sent in [turn] + taken { messages.append(try await chatMessage(of: sent)) }
+            bytes += messages.reduce(reply.byteCount) { $0 + $1.text.utf8.count }
+            exchanges.append(Exchange(messages: messages, reply: reply))
         }
         return exchanges.reversed()
+    }
+
+    private func chatMessage(of turn: Turn) async throws(Problem) -> Exchange.Message {
+        Exchange.Message(
+            id: ChatID(task: turn.key.id, detail: ChatID.message).text, text: try await text(of: turn),
+            files: turn.record.files.map(links.link), sender: turn.record.publicSender)
     }
 }
 

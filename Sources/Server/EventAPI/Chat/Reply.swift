@@ -35,17 +35,37 @@ struct Reply: Sendable {
 
     enum Part: Sendable {
         case text(String)
+        case reasoning(id: String, String)
+        case source(id: String, TypedItem.Source)
+        case namedData(id: String, TypedItem.NamedData)
         case tool(Tool)
         case data(JSONValue)
         case file(LinkedFile)
 
         var isText: Bool { if case .text = self { true } else { false } }
+        /// The text of a part that grows.
+        var streamedText: String? {
+            switch self {
+            case .text(let text), .reasoning(_, let text): text
+            case .source, .namedData, .tool, .data, .file: nil
+            }
+        }
+        /// An ID that does not depend on the part's place. An AG-UI client keeps such parts when the reply is taken
+        /// back, so they must have the same ID when it is sent again.
+        var stableID: String? {
+            switch self {
+            case .reasoning(let id, _), .source(let id, _), .namedData(let id, _): id
+            case .text, .tool, .data, .file: nil
+            }
+        }
         var tool: Tool? { if case .tool(let tool) = self { tool } else { nil } }
     }
 
     /// The raw values are sent to clients.
     enum Status: String, Sendable {
         case running, completed, failed, cancelled
+        /// The rejection of an approval has ended the turn.
+        case rejected
         case waitingApproval = "waiting_approval"
     }
 
@@ -57,14 +77,21 @@ struct Reply: Sendable {
     let taskID: String
     private(set) var parts: [Part] = []
     private(set) var status = Status.running
-    /// Changes when something is taken back. Otherwise parts are added, the last text grows, and tools finish.
+    /// Changes when something is taken back. Otherwise parts are added, the last text grows, tools finish, and named
+    /// data is replaced.
     private(set) var edition = 0
+    /// The place in `parts` of each replacement of named data in this edition.
+    private(set) var replacements: [Int] = []
     private(set) var cursor = StreamCursor()
     private(set) var byteCount = 0
     private var entries: [StreamEntry] = []
     private var isTruncated = false
     /// Their places in `parts`, by the ID that the agent has given them.
     private var runningTools: [String: Int] = [:]
+    /// The places in `parts` of the named data, by `Part.stableID`.
+    private var dataPlaces: [String: Int] = [:]
+    /// How many parts of each kind have a numbered ID.
+    private var partCounts: [String: Int] = [:]
     /// The files that it names, each once.
     private(set) var files: [FileReference] = []
     private let links: FileLinks
@@ -79,8 +106,9 @@ struct Reply: Sendable {
     var memoryBytes: Int { 3 * byteCount + entries.count * MemoryLayout<StreamEntry>.stride }
     var hasRunningTools: Bool { !runningTools.isEmpty }
 
-    func id(ofPart index: Int) -> String { ChatID(task: taskID, detail: String(index)).text }
-    func id(of approval: PublicApproval) -> String { ChatID(task: taskID, detail: approval.request).text }
+    func id(ofPart index: Int) -> String { parts[index].stableID ?? id(detail: String(index)) }
+    func id(of approval: PublicApproval) -> String { id(detail: approval.request) }
+    private func id(detail: String) -> String { ChatID(task: taskID, detail: detail).text }
 
     mutating func add(_ page: StreamPage) {
         cursor = page.cursor
@@ -104,12 +132,16 @@ struct Reply: Sendable {
         edition += 1
         parts = isTruncated ? [.text("…")] : []
         runningTools = [:]
+        dataPlaces = [:]
+        partCounts = [:]
+        replacements = []
         files = []
         for value in entries.compactMap(\.value) { add(item: value) }
     }
 
     private mutating func add(item json: ArraySlice<UInt8>) {
         guard let item = JSONValue.read(Array(json)) else { return }
+        if let typed = TypedItem(item) { return add(typed) }
         switch ToolItem(item) {
         case .call(let id, let name, let arguments):
             runningTools[id] = parts.count
@@ -120,6 +152,39 @@ struct Reply: Sendable {
             addFiles(in: value ?? .null)
         case nil: add(value: item)
         }
+    }
+
+    private mutating func add(_ item: TypedItem) {
+        switch item {
+        case .reasoning(let piece):
+            guard !piece.isEmpty else { return }
+            guard case .reasoning(let id, var text)? = parts.last else {
+                let id = nextID(of: ChatID.reasoning)
+                return parts.append(.reasoning(id: id, piece))
+            }
+            parts.removeLast()
+            text += piece
+            parts.append(.reasoning(id: id, text))
+        case .source(let source):
+            let id = nextID(of: "source")
+            parts.append(.source(id: id, source))
+        case .data(let data):
+            let partID = data.id.map { id(detail: "data:\(data.name):\($0)") } ?? nextID(of: "data")
+            if let index = dataPlaces[partID] {
+                parts[index] = .namedData(id: partID, data)
+                replacements.append(index)
+            } else {
+                dataPlaces[partID] = parts.count
+                parts.append(.namedData(id: partID, data))
+            }
+            addFiles(in: data.value)
+        }
+    }
+
+    private mutating func nextID(of kind: String) -> String {
+        let number = partCounts[kind, default: 0]
+        partCounts[kind] = number + 1
+        return id(detail: "\(kind):\(number)")
     }
 
     private mutating func add(value: JSONValue) {
@@ -154,38 +219,56 @@ struct Reply: Sendable {
     mutating func pause(for approvals: [PublicApproval]) {
         let count = parts.count
         parts.removeAll { $0.tool?.isRunning == true }
-        if parts.count < count { edition += 1 }
+        if parts.count < count {
+            edition += 1
+            replacements = []
+        }
         parts += approvals.map { .tool(Tool(name: $0.call.name, arguments: $0.call.arguments, state: .awaiting($0))) }
         status = .waitingApproval
     }
 
-    /// - Parameter result: the JSON that the agent has returned.
-    mutating func finish(as end: TaskStatus, result: [UInt8]?) {
+    mutating func finish(with outcome: TurnOutcome) {
         for index in parts.indices { finishTool(at: index, as: .failed) }
-        if let result, hasText {
+        if let result = outcome.result, hasText {
             // An agent that streams its text usually returns it too.
             addFiles(in: FileReference.all(in: result).json)
-        } else if let result, let value = JSONValue.read(result), value != .null {
+        } else if let result = outcome.result, let value = JSONValue.read(result), value != .null {
             byteCount += result.count
             add(value: value)
         }
-        status = end == .completed ? .completed : end == .cancelled ? .cancelled : .failed
+        let failure: Status = outcome.isRejected ? .rejected : .failed
+        status = outcome.status == .completed ? .completed : outcome.status == .cancelled ? .cancelled : failure
     }
 }
 
-/// A public turn with its message.
-struct Exchange: Sendable {
-    let text: String
-    let files: [LinkedFile]
-    let sender: String
-    let reply: Reply
+/// What the public may know of how a turn stands.
+struct TurnOutcome: Sendable {
+    var status: TaskStatus
+    /// The JSON that the agent of a completed turn has returned.
+    var result: [UInt8]?
+    var isRejected = false
+    /// The turn that has handled this turn's message, once both have completed.
+    var taker: String?
+}
 
-    var messageID: String { ChatID(task: reply.taskID, detail: ChatID.message).text }
+/// The reply of a public turn, with the messages that it answers.
+struct Exchange: Sendable {
+    struct Message: Sendable {
+        let id: String
+        let text: String
+        let files: [LinkedFile]
+        let sender: String
+    }
+
+    /// The turn's own message, and then those that it has taken.
+    let messages: [Message]
+    let reply: Reply
 }
 
 /// `TASK` or `TASK:DETAIL`: the ID of a message, a part or an approval. A client returns it, and so names the turn.
 struct ChatID: Sendable {
     static let message = "message"
+    static let reasoning = "reasoning"
 
     let task: String
     let detail: String

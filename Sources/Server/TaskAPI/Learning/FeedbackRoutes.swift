@@ -5,7 +5,6 @@ import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
-import RaftServer
 package import Storage
 import SwiftProtobuf
 import Telemetry
@@ -52,10 +51,9 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
     private func giveFeedback(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
         var fields = try fields(of: call, known: ["score", "comment", "name"])
-        var command = FeedbackGiven()
         fields.require("score")
-        command.feedback.scorePpm = UInt32(((fields.number("score", 0...1) ?? 0) * 1e6).rounded())
-        command.feedback.comment = fields.text("comment", 0...Limits.version1.commentBytes) ?? ""
+        let scorePpm = UInt32(((fields.number("score", 0...1) ?? 0) * 1e6).rounded())
+        let comment = fields.text("comment", 0...Limits.version1.commentBytes) ?? ""
         let name = fields.text("name", 1...Limits.version1.identifierBytes) ?? ScoreName.overall
         if !ScoreName.isValid(name) { fields.refuse("name", "must be \(ScoreName.expectation)") }
         try fields.check()
@@ -65,8 +63,9 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
         guard task.status.isTerminal else {
             throw Problem(.wrongState, "the task has not finished: it is \(task.status.name)")
         }
-        (command.taskID, command.taskType, command.createdBy) = (key.id, task.taskType, task.createdBy)
-        (command.feedback.givenBy, command.feedback.runAttempt) = (call.caller.name, task.execution.runAttempt)
+        var command = FeedbackGiven(on: task, by: call.caller.name)
+        command.feedback.scorePpm = scorePpm
+        command.feedback.comment = comment
         if name == ScoreName.overall {
             command.agents = Set(task.currentExecutions.filter { $0.status == .completed }.map(\.agent)).sorted()
             if let earlier = try await feedback(on: task, in: state) { command.previousPpm = earlier.scorePpm }
@@ -74,21 +73,7 @@ package struct FeedbackRoutes: RouteGroup, RequestHandler {
             try await checkNamedScore(name, on: task, in: state)
             command.feedback.name = name
         }
-        let outcome: Outcome
-        do throws(RequestError) {
-            outcome = try await propose(.feedbackGiven(command), for: call)
-        } catch {
-            throw Problem(write: error)
-        }
-        if case .rejected(let rejection) = outcome { throw refusal(rejection) }
-        let score = cluster.state.scores(on: key).first { $0.name == command.feedback.name }
-        if let score, !score.name.isEmpty {
-            do throws(StorageError) {
-                try await history?.learning.store(score, on: key, in: cluster.state)
-            } catch {
-                throw Problem(error)
-            }
-        }
+        let score = try await ScoreWriter(context, history: history).commit(command, on: key, call)
         return answer(score, on: key)
     }
 

@@ -26,8 +26,9 @@ struct EmittedValue: Sendable {
 
     init(_ node: JSONNode, in body: [UInt8]) {
         json = body[node.range]
-        let main =
-            node.stringValue != nil ? node : Self.textMembers.compactMap { node[$0] }.first { $0.stringValue != nil }
+        // Reasoning is a text of its own. Its last word must not hide a credential with which the reply starts.
+        let members = node["type"]?.stringValue == "amas.reasoning" ? [] : Self.textMembers
+        let main = node.stringValue != nil ? node : members.compactMap { node[$0] }.first { $0.stringValue != nil }
         collect(node, at: 2_166_136_261, main: main?.range)
     }
 

@@ -1,0 +1,73 @@
+import APICore
+import APISupport
+import ClusterState
+import JSON
+import SwiftProtobuf
+import Telemetry
+
+/// A conversation token retries the failed and stopped turns that tokens have sent.
+extension PublicConversation {
+    func retryTurn() async throws(Problem) -> Answer {
+        try requireOwnPath()
+        var named: String?
+        if !call.body.isEmpty {
+            var fields = try fields(of: call, known: ["task_id"])
+            named = fields.text("task_id", 1...Limits.version1.identifierBytes)
+            try fields.check()
+        }
+        let place = try placeForWait()
+        defer { withExtendedLifetime(place) {} }
+        let failed: Turn? = if let named { try await turn(named) } else { try await turns(limit: 1).first }
+        guard let failed else { throw Problem(.notFound, "the conversation has no public turn") }
+        return try await respond(with: retry(failed))
+    }
+
+    /// The turn whose reply a chat request gets: that of its message, or the newest retry of it.
+    func turn(for request: ChatRequest) async throws(Problem) -> TaskKey {
+        if let task = request.repliedTask, !request.asksForRetry { return try await turn(task).key }
+        let first: TaskKey
+        if let task = request.repliedTask {
+            first = try await turn(task).key
+        } else {
+            let (key, isNew) = try await turn(ofNewestMessageIn: request)
+            guard !isNew else { return key }
+            first = key
+        }
+        var newest = try await turn(first.id)
+        var earlierTries: [String] = []
+        while newest.record.canBeRetried, let next = try await turn(ofMessage: newest.record.retryKey) {
+            earlierTries.append(newest.key.id)
+            newest = try await turn(next.id)
+        }
+        // A request that names a reply which has a retry already is a repeated one.
+        let isRepeated = request.replacedTask.map(earlierTries.contains) ?? false
+        guard request.asksForRetry, !isRepeated, newest.record.canBeRetried else { return newest.key }
+        return try await retry(newest).key
+    }
+
+    private func retry(_ failed: Turn) async throws(Problem) -> TaskCommands.Accepted {
+        guard failed.record.isFromToken else {
+            throw Problem(.forbidden, "the turn was not sent with a conversation token")
+        }
+        try await authorize([.createTasks])
+        guard let found = try await routes.reader.find(name, tenant: token.tenant, in: cluster.state) else {
+            throw notFound
+        }
+        if found.record.turn(ofMessage: failed.record.retryKey) == nil { try requireAllowance() }
+        do throws(Problem) {
+            let accepted = try await routes.submission.retry(failed.record, of: found, call)
+            if !accepted.isReplayed { routes.messages.increment() }
+            return accepted
+        } catch {
+            // The reason may name a checkpoint or a private turn.
+            guard error.code != .wrongState else {
+                throw Problem(.wrongState, "this turn cannot be retried; send the message again")
+            }
+            throw Self.withoutCreator(error)
+        }
+    }
+}
+
+extension TurnRecord {
+    fileprivate var canBeRetried: Bool { status == .failed || status == .cancelled }
+}
