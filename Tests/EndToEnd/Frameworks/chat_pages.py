@@ -9,12 +9,14 @@ from pydantic_ai.ui.vercel_ai import request_types, response_types
 from token_holder import events_of
 
 CHUNKS = {model.model_fields["type"].default: model for model in response_types.BaseChunk.__subclasses__()}
-CHUNKS["data-item"] = response_types.DataChunk
 EVENT = TypeAdapter(core.Event)
 
 
 class Page:
-    """`shown` has the texts, and a (name, arguments, result) for each tool call. `status` is that of the last reply."""
+    """`shown` has the texts, a (name, arguments, result) for each tool call, and a (type, content) for other parts.
+
+    `status` is that of the last reply.
+    """
 
     def __init__(self, holder):
         self.holder = holder
@@ -41,14 +43,20 @@ class Page:
 
 
 class AISDKPage(Page):
-    def send(self, text):
+    def send(self, text, **fields):
         self.messages.append({"id": unique("message"), "role": "user", "parts": [{"type": "text", "text": text}]})
-        return self.post()
+        return self.post(**fields)
 
-    def post(self):
+    def post(self, **fields):
         body = {"id": "chat", "trigger": "submit-message", "messages": self.messages}
         request_types.SubmitMessage.model_validate(body)
-        return self.connect("POST", "/chat/ai-sdk", body)
+        return self.connect("POST", "/chat/ai-sdk", body | fields)
+
+    def steer(self, text):
+        return self.send(text, if_busy="steer")
+
+    def retry(self):
+        return self.post(trigger="regenerate-message", messageId=self.messages.pop()["id"])
 
     def load(self):
         self.messages = self.holder.get("/chat/ai-sdk/messages")["messages"]
@@ -67,7 +75,8 @@ class AISDKPage(Page):
     def apply(self, chunk):
         # The Python models do not have this one yet.
         if chunk != {"type": "reset-step"}:
-            CHUNKS[chunk["type"]].model_validate(chunk)
+            is_data = chunk["type"].startswith("data-")
+            (response_types.DataChunk if is_data else CHUNKS[chunk["type"]]).model_validate(chunk)
         parts = self.messages[-1]["parts"]
         tool = {part.get("toolCallId"): part for part in parts}.get(chunk.get("toolCallId"))
         match chunk["type"]:
@@ -75,12 +84,21 @@ class AISDKPage(Page):
                 self.messages.append({"id": chunk["messageId"], "role": "assistant", "parts": []})
             case "reset-step":
                 parts.clear()
-            case "text-start":
-                parts.append(self.open_texts.setdefault(chunk["id"], {"type": "text", "text": ""}))
-            case "text-delta":
+            case "text-start" | "reasoning-start":
+                part = {"type": chunk["type"].removesuffix("-start"), "text": ""}
+                parts.append(self.open_texts.setdefault(chunk["id"], part))
+            case "text-delta" | "reasoning-delta":
                 self.open_texts[chunk["id"]]["text"] += chunk["delta"]
-            case "text-end":
+            case "text-end" | "reasoning-end":
                 del self.open_texts[chunk["id"]]
+            case "source-url":
+                parts.append(chunk)
+            case kind if kind.startswith("data-"):
+                earlier = [part for part in parts if "id" in part and (part["type"], part["id"]) == (kind, chunk.get("id"))]
+                if earlier:
+                    earlier[0]["data"] = chunk["data"]
+                else:
+                    parts.append(chunk)
             case "tool-input-available":
                 call = {"toolCallId": chunk["toolCallId"], "input": chunk["input"]}
                 parts.append({"type": f"tool-{chunk['toolName']}", "state": "input-available", **call})
@@ -102,7 +120,11 @@ class AISDKPage(Page):
         shown = []
         for part in (part for message in self.messages for part in message["parts"]):
             if "text" in part:
-                shown.append(part["text"])
+                shown.append(part["text"] if part["type"] == "text" else ("reasoning", part["text"]))
+            elif part["type"] == "source-url":
+                shown.append(("source", {name: part[name] for name in ("url", "title") if name in part}))
+            elif "data" in part and part["type"] != "data-item":
+                shown.append((part["type"].removeprefix("data-"), part["data"]))
             elif "toolCallId" in part:
                 shown.append(
                     (part["type"].removeprefix("tool-"), part["input"], part.get("errorText", part.get("output")))
@@ -111,12 +133,19 @@ class AISDKPage(Page):
 
 
 class AGUIPage(Page):
-    def send(self, text):
+    def send(self, text, **fields):
         self.messages.append({"id": unique("message"), "role": "user", "content": text})
-        return self.post()
+        return self.post(**fields)
+
+    def steer(self, text):
+        return self.send(text, forwardedProps={"if_busy": "steer"})
+
+    def retry(self):
+        return self.post(forwardedProps={"retry": True})
 
     def post(self, **fields):
-        body = {"threadId": "chat", "runId": unique("run"), "protocolVersion": "1.0", "messages": self.messages}
+        messages = [message for message in self.messages if message["role"] != "activity"]
+        body = {"threadId": "chat", "runId": unique("run"), "protocolVersion": "1.0", "messages": messages}
         core.RunAgentInput.model_validate(body | fields)
         return self.connect("POST", "/chat/ag-ui", body | fields)
 
@@ -127,6 +156,19 @@ class AGUIPage(Page):
         answer = {"status": "resolved", "payload": {"approved": approved, "reason": "no"}}
         return self.post(resume=[{"interruptId": each["id"], **answer} for each in self.interrupts])
 
+    def message(self, message_id, role):
+        """Like the real client, it adds to a message that it has already."""
+        if all(message["id"] != message_id for message in self.messages):
+            self.messages.append({"id": message_id, "role": role})
+        return next(message for message in self.messages if message["id"] == message_id)
+
+    def merge(self, snapshot):
+        """The real client keeps the order of its messages, and its reasoning or activities if the snapshot has none."""
+        kept_roles = {"reasoning", "activity"} - {message["role"] for message in snapshot}
+        new = {message["id"]: message for message in snapshot}
+        known = [each if each["role"] in kept_roles else new.pop(each["id"], None) for each in self.messages]
+        self.messages = [message for message in known if message] + list(new.values())
+
     def apply(self, event):
         assert not EVENT.validate_python(event).model_extra
         assert self.status == (None if event["type"] == "RUN_STARTED" else "running")
@@ -135,20 +177,23 @@ class AGUIPage(Page):
                 self.status = "running"
             case "MESSAGES_SNAPSHOT":
                 assert not self.open_texts
-                self.messages = event["messages"]
-            case "TEXT_MESSAGE_START":
-                message = {"id": event["messageId"], "role": "assistant", "content": ""}
-                self.messages.append(self.open_texts.setdefault(event["messageId"], message))
-            case "TEXT_MESSAGE_CONTENT":
+                self.merge(event["messages"])
+            case "TEXT_MESSAGE_START" | "REASONING_MESSAGE_START":
+                self.open_texts[event["messageId"]] = self.message(event["messageId"], event["role"])
+                self.open_texts[event["messageId"]].setdefault("content", "")
+            case "TEXT_MESSAGE_CONTENT" | "REASONING_MESSAGE_CONTENT":
                 self.open_texts[event["messageId"]]["content"] += event["delta"]
-            case "TEXT_MESSAGE_END":
+            case "TEXT_MESSAGE_END" | "REASONING_MESSAGE_END":
                 del self.open_texts[event["messageId"]]
+            case "ACTIVITY_SNAPSHOT":
+                activity = self.message(event["messageId"], "activity")
+                activity.update(activityType=event["activityType"], content=event["content"])
             case "TOOL_CALL_START":
                 function = {"name": event["toolCallName"], "arguments": ""}
                 call = {"id": event["toolCallId"], "type": "function", "function": function}
-                self.messages.append({"id": event["parentMessageId"], "role": "assistant", "toolCalls": [call]})
+                self.message(event["parentMessageId"], "assistant").setdefault("toolCalls", []).append(call)
             case "TOOL_CALL_ARGS":
-                self.messages[-1]["toolCalls"][0]["function"]["arguments"] += event["delta"]
+                self.message(event["toolCallId"], "assistant")["toolCalls"][0]["function"]["arguments"] += event["delta"]
             case "TOOL_CALL_RESULT":
                 result = {"toolCallId": event["toolCallId"], "content": event["content"]}
                 self.messages.append({"id": event["messageId"], "role": "tool", **result})
@@ -168,6 +213,8 @@ class AGUIPage(Page):
                 result = results.get(call["id"])
                 arguments = json.loads(call["function"]["arguments"] or "null")
                 shown.append((call["function"]["name"], arguments, None if result == "null" else result))
-            if message["role"] != "tool" and "content" in message:
+            if message["role"] in ("reasoning", "activity"):
+                shown.append((message.get("activityType", "reasoning"), message["content"]))
+            elif message["role"] != "tool" and "content" in message:
                 shown.append(message["content"])
         return shown

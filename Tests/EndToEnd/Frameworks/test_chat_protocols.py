@@ -7,7 +7,7 @@ import amas
 import pytest
 from amas.testing import Environment
 from chat_pages import AGUIPage, AISDKPage
-from harness import unique
+from harness import eventually, unique
 from support import TIMEOUT, await_agent, awaited_approval
 from test_memory import FRAMEWORKS, LOOK_AND_PAY
 from token_holder import Holder
@@ -25,7 +25,7 @@ def pages(request, cluster):
             threading.Thread(target=worker.run, daemon=True).start()
             stack.callback(worker.stop)
             await_agent(cluster, name)
-            return lambda: request.param(Holder(cluster, name))
+            return lambda **fields: request.param(Holder(cluster, name, **fields))
 
         yield start
 
@@ -114,6 +114,159 @@ def test_approvals(pages):
     assert page.decide(True).read().shown == first.decide(False).read().shown == ["a", "Sure? token"]
     page.send("b").read().send("c").read().decide(False).read()
     assert new_page().load().read().shown[2:] == ["b", "Sure? the user sent another message", "c", "Sure? no"]
+
+
+def turns_of(page):
+    return page.holder.get(f"{page.holder.path}/turns")["turns"]
+
+
+def test_reasoning_sources_and_data(pages):
+    may_go_on = threading.Event()
+
+    def agent(ctx):
+        for piece in "Let me ", "look.":
+            ctx.emit_reasoning(piece)
+        ctx.emit_data("order", {"state": "searching"}, id="7")
+        ctx.emit_data("stock", {"left": 1}, id="7")
+        ctx.emit("It has ")
+        ctx.step("pause", may_go_on.wait, TIMEOUT)
+        ctx.emit_data("order", {"state": "shipped"}, id="7")
+        ctx.emit("shipped.")
+        ctx.emit_source("https://example.com/7", "Order 7")
+        ctx.emit({"type": "amas.source", "url": "javascript:alert(1)"})
+        ctx.emit_reasoning("Ask first.")
+        ctx.approval("mail", "Send a mail?", public=True)
+        for number in 1, 2:
+            ctx.emit_data("mail", {"number": number})
+
+    new_page = pages(agent)
+    page = new_page().send("Where?").read(until="It has ")
+    expected = ["Where?", ("reasoning", "Let me look."), ("order", {"state": "searching"}), ("stock", {"left": 1})]
+    assert page.shown == [*expected, "It has "]
+    may_go_on.set()
+    expected[2] = "order", {"state": "shipped"}
+    expected += ["It has shipped.", ("source", {"url": "https://example.com/7", "title": "Order 7"})]
+    expected += [("reasoning", "Ask first.")]
+    assert page.read().shown[:-1] == new_page().load().read().shown[:-1] == expected
+    expected += [("mail", {"number": 1}), ("mail", {"number": 2})]
+    assert page.decide(True).read().shown == expected
+    page.send("Again").read()
+    assert new_page().load().read().shown[: len(expected)] == expected
+
+
+def test_discarded_reasoning(pages):
+    may_fail = threading.Event()
+
+    def think(ctx):
+        if not may_fail.is_set():
+            ctx.emit_reasoning("Wrong.")
+            may_fail.wait(TIMEOUT)
+            raise ConnectionError
+        ctx.emit_reasoning("Right.")
+        return "Done."
+
+    page = pages(lambda ctx: ctx.step(amas.Checkpoint("think", amas.RetryPolicy(2)), think, ctx))()
+    page.send("Hi").read(until=("reasoning", "Wrong."))
+    may_fail.set()
+    assert page.read().shown == ["Hi", ("reasoning", "Right."), "Done."]
+
+
+def test_a_credential_is_redacted_across_deltas_of_reasoning_and_after_them(pages):
+    credential = "ghp_" + "a1B2c3D4e5F6" * 3
+
+    def agent(ctx):
+        for piece in f"It is {credential[:12]}", f"{credential[12:]}, I think":
+            ctx.emit_reasoning(piece)
+        for piece in credential[:12], f"{credential[12:]} it is.":
+            ctx.emit(piece)
+
+    _, (_, reasoning), text = pages(agent)().send("Hi").read().shown
+    assert reasoning.endswith(", I think") and text.endswith(" it is.")
+    assert "a1B2" not in reasoning + text
+
+
+def test_the_context_of_the_page(pages):
+    page = pages(lambda ctx: repr(ctx.message_context))()
+    context = [{"description": "the open page", "value": "/cart"}]
+    assert page.send("a", context=context).read().shown[-1] == repr(context)
+    assert page.send("b", context=[]).read().shown[-1] == "None"
+    with pytest.raises(AssertionError, match="context"):
+        page.send("c", context=[{"description": "large", "value": "x" * 65_536}]).read()
+    assert len(turns_of(page)) == 2
+
+
+def test_an_uncaught_rejection_ends_the_reply_cleanly(cluster, pages):
+    def agent(ctx):
+        ctx.emit("Sure?")
+        if ctx.message == "order":
+            ctx.approval("order", public=True)
+
+    new_page = pages(agent)
+    page = new_page().send("order").read().decide(False).read()
+    assert (page.shown, page.status) == (["order", "Sure?"], "completed")
+    task = cluster.api("GET", f"/tasks/{turns_of(page)[0]['task_id']}?consistency=strong")
+    assert (task["status"], task["error_details"]["reason"]) == ("failed", "rejected")
+    assert new_page().load().read().status == "completed"
+    assert (page.send("next").read().shown[2:], page.status) == (["next", "Sure?"], "completed")
+
+
+def test_the_retry_button(pages):
+    def agent(ctx):
+        ctx.emit(f"Try {len(ctx.unfinished_turns) + 1}.")
+        if len(ctx.unfinished_turns) == 0:
+            raise amas.NonRetryableError("down")
+        if len(ctx.unfinished_turns) == 1:
+            ctx.receive("nothing")
+
+    new_page = pages(agent)
+    page = new_page().send("Hi").read()
+    assert (page.post().read().shown, page.status) == (["Hi", "Try 1."], "The reply failed.")
+    stale = new_page().load().read()
+    page.retry().read(until="Try 2.").holder.request("POST", "/chat/stop")
+    assert page.read().status == "cancelled"
+    # This page names the first reply, as a repeated request does.
+    assert (stale.retry().read().shown, stale.status) == (["Hi", "Try 2."], "cancelled")
+    for _ in range(2):
+        assert (page.retry().read().shown, page.status) == (["Hi", "Try 3."], "completed")
+    assert new_page().load().read().shown == ["Hi", "Try 3."]
+    third, second, first = turns_of(page)
+    assert [third["retries"], second["retries"], first["retries"]] == [second["task_id"], first["task_id"], None]
+    assert page.holder.get(f"/chat/ai-sdk/messages?before={third['task_id']}")["messages"] == []
+
+
+def test_a_steering_message_gets_the_reply_of_its_taker(pages):
+    may_go_on = threading.Event()
+
+    def agent(ctx):
+        ctx.emit("Wait. ")
+        ctx.step("pause", may_go_on.wait, TIMEOUT)
+        ctx.emit(" and ".join([ctx.message, *ctx.new_messages()]))
+
+    new_page = pages(agent)
+    first = new_page().send("tea").read(until="Wait. ")
+    with pytest.raises(AssertionError, match="cannot steer"):
+        new_page().steer("salt").read()
+    second = new_page(steer=True).steer("milk")
+    may_go_on.set()
+    assert first.read().shown == ["tea", "Wait. tea and milk"]
+    assert (second.read().shown, second.status) == (["milk", "Wait. tea and milk"], "completed")
+    assert new_page().load().read().shown == ["tea", "milk", "Wait. tea and milk"]
+    taken, taker = turns_of(first)
+    assert taken["taken_by"] == first.holder.get(f"/tasks/{taken['task_id']}")["taken_by"] == taker["task_id"]
+
+
+def test_thumbs_become_the_score_visitor(cluster, client, pages):
+    page = pages(lambda ctx: "Hello")().send("Hi").read()
+    task = turns_of(page)[0]["task_id"]
+    client.score(task, 0.5)
+    for rating in "up", "down":
+        body = {"id": page.messages[-1]["id"], "rating": rating}
+        assert page.holder.request("POST", "/chat/feedback", body).status == 204
+        scores = cluster.api("GET", f"/tasks/{task}/scores")["scores"]
+        assert {each["name"]: each["score"] for each in scores} == {"overall": 0.5, "visitor": int(rating == "up")}
+    assert scores[1]["given_by"] == page.holder.sender
+    trends = page.holder.path.partition("/conversations")[0] + "/trends"
+    eventually(lambda: "visitor" in str(cluster.api("GET", trends)["totals"]), "the score in the trends")
 
 
 @pytest.mark.parametrize("run", FRAMEWORKS)

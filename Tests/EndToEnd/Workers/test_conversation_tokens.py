@@ -20,7 +20,7 @@ OPEN_TO_TOKENS = {
     *("create_turn", "list_turns", "read_task", "read_stream", "cancel_task", "approve_step", "reject_step"),
     *("send_ai_sdk_chat", "resume_ai_sdk_chat", "list_ai_sdk_messages"),
     *("run_ag_ui_chat", "list_ag_ui_messages", "stop_chat"),
-    *("create_conversation_file", "read_file"),
+    *("create_conversation_file", "read_file", "retry_turn", "rate_chat_reply"),
 }
 
 
@@ -273,3 +273,63 @@ def test_the_python_client_and_the_command(cluster, client, queue, hold):
             revoke()
             with pytest.raises(amas.APIError, match="expired"):
                 public.get(task.id)
+
+
+def test_a_token_rates_only_finished_public_turns(cluster, queue, hold):
+    holder = hold()
+
+    def rate(task, **fields):
+        return holder.request("POST", "/chat/feedback", {"id": task, "rating": "up", **fields}).status
+
+    for send in lambda: send_as_owner(holder, "private"), lambda: hold(key="other").send("other"):
+        task = send()
+        queue.work("complete", turn(queue), result=1)
+        assert rate(task) == 404
+    task = holder.send("own")
+    assert rate(task) == 409
+    queue.work("complete", turn(queue), result=1)
+    assert [rate(task, rating="sideways"), rate(task, name="overall"), rate(7), rate("a")] == [422, 422, 422, 404]
+    assert rate(task) == 204
+    assert cluster.api("GET", f"/tasks/{task}/feedback")["score"] is None
+
+
+def test_a_token_retries_only_the_turns_of_tokens_and_within_its_limits(queue, hold):
+    holder = hold(messages=2)
+
+    def fail():
+        queue.work("complete", turn(queue), error={"message": SECRET, "retry": False})
+
+    def retry(task=None):
+        return holder.request("POST", f"{holder.path}/retry", task and {"task_id": task})
+
+    assert retry().status == 404
+    for is_public, status in (False, 404), (True, 403):
+        task = send_as_owner(holder, "news", public=is_public)
+        fail()
+        assert retry(task).status == status
+    first = holder.post("own", context={"page": 1}).json["task_id"]
+    assert retry(first).status == 409
+    fail()
+    second = retry().require_success("retry").json
+    assert set(second) == {"task_id", "status", "result", "approvals"}
+    start = queue.work("conversation", job := turn(queue)).json
+    assert (start["message"], start["context"]) == ("own", {"page": 1})
+    queue.work("complete", job, error={"message": SECRET, "retry": False})
+    assert retry(first).json["task_id"] == second["task_id"]
+    assert retry(second["task_id"]).status == 429
+
+
+def test_what_a_token_sends_and_uploads_belongs_to_its_customer(cluster, queue, hold):
+    customer = unique("customer")
+    holder = hold(customer=customer, file_megabytes=1)
+    assert holder.post("a", customer="other").status == 422
+    task = holder.send("a")
+    assert queue.task(task)["execution_metadata"]["customer"] == customer
+    other = {"agent": queue.name, "key": "customer/42", "customer": "other"}
+    assert cluster.send("POST", "/api/v1/auth/conversation-tokens", other).status == 409
+    # This conversation has no message, so only its file has the label.
+    uploader = hold(key="files", customer=customer, file_megabytes=1)
+    file = uploader.request("POST", f"{uploader.path}/files?name=a.json", {"a": SECRET}).require_success("upload").json
+    erasure = cluster.api("DELETE", f"/customers/{customer}")
+    assert (erasure["status"], erasure["tokens"], erasure["files"]) == ("finished", 2, 1)
+    assert hold(key="files").request("GET", f"/files/{file['id']}").status == 404
