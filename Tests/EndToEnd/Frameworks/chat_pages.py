@@ -94,7 +94,9 @@ class AISDKPage(Page):
             case "source-url":
                 parts.append(chunk)
             case kind if kind.startswith("data-"):
-                earlier = [part for part in parts if "id" in part and (part["type"], part["id"]) == (kind, chunk.get("id"))]
+                earlier = [
+                    part for part in parts if "id" in part and (part["type"], part["id"]) == (kind, chunk.get("id"))
+                ]
                 if earlier:
                     earlier[0]["data"] = chunk["data"]
                 else:
@@ -193,7 +195,9 @@ class AGUIPage(Page):
                 call = {"id": event["toolCallId"], "type": "function", "function": function}
                 self.message(event["parentMessageId"], "assistant").setdefault("toolCalls", []).append(call)
             case "TOOL_CALL_ARGS":
-                self.message(event["toolCallId"], "assistant")["toolCalls"][0]["function"]["arguments"] += event["delta"]
+                self.message(event["toolCallId"], "assistant")["toolCalls"][0]["function"]["arguments"] += event[
+                    "delta"
+                ]
             case "TOOL_CALL_RESULT":
                 result = {"toolCallId": event["toolCallId"], "content": event["content"]}
                 self.messages.append({"id": event["messageId"], "role": "tool", **result})

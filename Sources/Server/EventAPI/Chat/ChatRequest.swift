@@ -107,7 +107,8 @@ enum BusyPolicy: String, CaseIterable {
 
     init(_ value: JSONValue?, field: String) throws(Problem) {
         guard let policy = BusyPolicy(rawValue: (value ?? "queue").stringValue ?? "") else {
-            throw .invalid(field, "must be queue, reject or steer with a conversation token; cancel the turn to stop it")
+            throw .invalid(
+                field, "must be queue, reject or steer with a conversation token; cancel the turn to stop it")
         }
         self = policy
     }
