@@ -21,6 +21,8 @@ def cluster():
     """Three voters, and node4 as a gateway."""
     settings = {"AMAS_CLUSTER_PURGE_SECONDS": str(PURGE_SECONDS)}
     with running_cluster(Path(os.environ["TEST_AMAS"]), None, free_port_range(), **settings) as running:
+        # The events of a deleted task, which have its title, leave the state within this time.
+        running.api("PATCH", "/cluster/settings", {"tombstone_milliseconds": 2000})
         running.script("start", "node4", "--join")
         peer = f"127.0.0.1:{running.port + 24}"
         environment = {"AMAS_URL": running.url, "AMAS_TOKEN": running.key}

@@ -299,8 +299,8 @@ def test_a_token_retries_only_the_turns_of_tokens_and_within_its_limits(queue, h
     def fail():
         queue.work("complete", turn(queue), error={"message": SECRET, "retry": False})
 
-    def retry(task=None):
-        return holder.request("POST", f"{holder.path}/retry", task and {"task_id": task})
+    def retry(task=None, **headers):
+        return holder.request("POST", f"{holder.path}/retry", task and {"task_id": task}, **headers)
 
     assert retry().status == 404
     for is_public, status in (False, 404), (True, 403):
@@ -310,12 +310,13 @@ def test_a_token_retries_only_the_turns_of_tokens_and_within_its_limits(queue, h
     first = holder.post("own", context={"page": 1}).json["task_id"]
     assert retry(first).status == 409
     fail()
-    second = retry().require_success("retry").json
+    key = {"Idempotency-Key": unique("key")}
+    second = retry(**key).require_success("retry").json
     assert set(second) == {"task_id", "status", "result", "approvals"}
     start = queue.work("conversation", job := turn(queue)).json
     assert (start["message"], start["context"]) == ("own", {"page": 1})
     queue.work("complete", job, error={"message": SECRET, "retry": False})
-    assert retry(first).json["task_id"] == second["task_id"]
+    assert retry(first).json["task_id"] == retry(**key).json["task_id"] == second["task_id"]
     assert retry(second["task_id"]).status == 429
 
 

@@ -23,7 +23,7 @@ extension PublicConversation {
         var destination = FileDestination(
             .conversation(name, revision: revision), tenant: token.tenant, user: call.caller.name)
         destination.token = (token.id, token.uploadLimit)
-        destination.customer = token.spec.customer
+        destination.customer = token.spec.ownedCustomer
         return destination
     }
 

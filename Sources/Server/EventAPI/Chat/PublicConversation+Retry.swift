@@ -1,7 +1,9 @@
 import APICore
 import APISupport
+import Access
 import ClusterState
 import JSON
+import Orchestration
 import SwiftProtobuf
 import Telemetry
 
@@ -17,9 +19,16 @@ extension PublicConversation {
         }
         let place = try placeForWait()
         defer { withExtendedLifetime(place) {} }
+        var idempotency = try idempotency(call)
+        // Apart from the owner's keys, whose turns may be private.
+        idempotency?.route = "POST public retry \(name.digest)"
+        if let idempotency, cluster.state.knows(idempotency, tenant: token.tenant) {
+            let conflict = Problem(Rejection.idempotencyConflict)
+            return try await respond(with: routes.commands.firstOutcome(under: idempotency, call, despite: conflict))
+        }
         let failed: Turn? = if let named { try await turn(named) } else { try await turns(limit: 1).first }
         guard let failed else { throw Problem(.notFound, "the conversation has no public turn") }
-        return try await respond(with: retry(failed))
+        return try await respond(with: retry(failed, under: idempotency))
     }
 
     /// The turn whose reply a chat request gets: that of its message, or the newest retry of it.
@@ -45,7 +54,9 @@ extension PublicConversation {
         return try await retry(newest).key
     }
 
-    private func retry(_ failed: Turn) async throws(Problem) -> TaskCommands.Accepted {
+    private func retry(
+        _ failed: Turn, under idempotency: IdempotencyKey? = nil
+    ) async throws(Problem) -> TaskCommands.Accepted {
         guard failed.record.isFromToken else {
             throw Problem(.forbidden, "the turn was not sent with a conversation token")
         }
@@ -55,7 +66,7 @@ extension PublicConversation {
         }
         if found.record.turn(ofMessage: failed.record.retryKey) == nil { try requireAllowance() }
         do throws(Problem) {
-            let accepted = try await routes.submission.retry(failed.record, of: found, call)
+            let accepted = try await routes.submission.retry(failed.record, of: found, call, under: idempotency)
             if !accepted.isReplayed { routes.messages.increment() }
             return accepted
         } catch {
