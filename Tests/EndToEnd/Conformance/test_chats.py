@@ -43,6 +43,7 @@ def test_a_conversation_keeps_its_first_customer(queue):
     assert chat(run, "keeper").state() == {"notes": ["one", "two"]}
     anonymous = say(run, chat(run, "keeper", "anonymous"), "one")
     assert anonymous.data["customer"] is metadata(anonymous, "customer") is None
+    assert say(run, chat(run, "keeper", "anonymous", customer=run.title), "two").data["customer"] == run.title
 
 
 def test_a_child_inherits_the_customer(queue):

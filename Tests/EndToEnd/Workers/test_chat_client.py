@@ -14,7 +14,7 @@ def test_a_label_with_reserved_characters_lists_and_erases_all_that_has_it(clien
     plain = serve(lambda ctx: ctx.customer)
     chat = client.conversation(serve(lambda ctx: ctx.customer, {"conversation": True}), "key", customer=customer)
     task = client.run(plain, files=[("a.txt", b"task")], customer=customer, timeout=TIMEOUT)
-    kept = client.run(plain, files=[("a.txt", b"task")], customer=other, timeout=TIMEOUT)
+    kept = client.run(plain, files=[("a.txt", b"kept")], customer=other, timeout=TIMEOUT)
     assert task.data == chat.ask("hello", files=[("b.txt", b"turn")], timeout=TIMEOUT) == customer
     [turn] = chat.turns()
     assert {each.id for each in client.tasks(customer=customer)} == {task.id, turn["task_id"]}
@@ -30,7 +30,7 @@ def test_a_label_with_reserved_characters_lists_and_erases_all_that_has_it(clien
             client.download(file)
     with pytest.raises(amas.APIError, match="upload"):
         client.submit(plain, files=[upload])
-    assert client.download(kept.files[0]) == b"task"
+    assert client.download(kept.files[0]) == b"kept"
 
 
 def test_the_async_client_steers_repairs_and_erases(cluster, serve):

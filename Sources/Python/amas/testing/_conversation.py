@@ -59,8 +59,8 @@ class MemoryConversation:
         return [{"task_id": other.id, **self.turns[other]} for other in taken]
 
     def check_customer(self, customer: str | None) -> None:
-        if self.turns and customer not in (None, self.customer):
-            raise conflict("the conversation does not have this customer")
+        if self.customer and customer not in (None, self.customer):
+            raise conflict("the conversation has another customer")
 
     def check_retry(self, task: MemoryTask) -> None:
         if not task.finished_sequence or task.status == "completed":
