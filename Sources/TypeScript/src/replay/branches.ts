@@ -5,6 +5,7 @@ import type { Attempt } from "./attempt.ts";
 import { guarded, isCancellation, store, warnOfNextItem } from "./calls.ts";
 import { reportRace } from "./inferences.ts";
 import { type Key, labelOf } from "./names.ts";
+import type { Operation } from "./operation.ts";
 import { endBranch, startAwaitable } from "./races.ts";
 import { type Awaitable, Branch, type Call, type Level, type Outcome } from "./tree.ts";
 import { currentTrigger, inNewContinuation, isIgnored, originOfCall, restartCount } from "./triggers.ts";
@@ -75,7 +76,7 @@ export function runBranch<Value>(
   name: Key,
   body: Body<Value>,
   source: string,
-  options: BranchOptions,
+  options: BranchOptions & Pick<Operation, "mayOverlap">,
 ): Promise<Value> {
   let awaitable: Awaitable | undefined;
   const promise: Promise<Value> = guarded(attempt, parent, () => {
@@ -87,6 +88,7 @@ export function runBranch<Value>(
     const started = startAwaitable(parent, origin, options.background);
     awaitable = started;
     const use = parent.branchNames.next({ label: labelOf(name) }, origin);
+    if (options.mayOverlap) use.freeAt = level.latest.position + 1;
     const branch = new Branch(level, parent, `${use.name}:`, started);
     if (parent.isNextItem(source, branch.isCompensating)) {
       branch.isCompensating = false;

@@ -2,13 +2,15 @@
 
 import { TaskFailed } from "../client/connection.ts";
 import { Diverged, NonRetryableError } from "../errors.ts";
-import { perform } from "../replay/calls.ts";
-import { type Key, labelOf } from "../replay/names.ts";
+import { runBranch } from "../replay/branches.ts";
+import { guarded, perform } from "../replay/calls.ts";
+import { type Key, keyed, labelOf } from "../replay/names.ts";
 import type { Operation } from "../replay/operation.ts";
 import { RECORDED_AS, Step, type ToolStepOptions } from "../replay/steps.ts";
+import type { Branch } from "../replay/tree.ts";
 import type { Json } from "../values/json.ts";
 import type { Task } from "../values/task.ts";
-import { digestOfValue } from "../values/text.ts";
+import { digest, digestOfValue } from "../values/text.ts";
 import { fromTyped } from "../values/typed.ts";
 import * as operations from "./operations.ts";
 import { branchOf, type Place } from "./place.ts";
@@ -59,7 +61,7 @@ export class OtherConversation {
    * @param options The fields of the turn's task, its `files`, and the `key` of this call.
    */
   send(value: unknown, options: operations.ReportOptions = {}): Promise<string> {
-    return this.#send(value, options, false);
+    return this.#perform(() => this.#message(value, options, false));
   }
 
   /**
@@ -69,23 +71,36 @@ export class OtherConversation {
    * @param value The turn's `ctx.message`.
    * @param options Those of `send`, and `timeout`.
    */
-  async ask<Data = Json>(value: unknown, { timeout = ASK_SECONDS, ...options }: AskOptions = {}): Promise<Data> {
+  ask<Data = Json>(value: unknown, { timeout = ASK_SECONDS, ...options }: AskOptions = {}): Promise<Data> {
     const { attempt } = this.#place;
-    // An invalid timeout must fail before the message is sent.
-    operations.timeoutOf(timeout);
-    const id = await this.#send(value, options, true);
-    const first = await this.#perform<Json>(() => operations.select(attempt, [], { children: [id], timeout }));
+    const parent = branchOf(this.#place);
+    return guarded(attempt, parent, () => {
+      // An invalid timeout must fail before the message is sent.
+      operations.timeoutOf(timeout);
+      const send = this.#message(value, options, true);
+      // Its three calls are a chain, which needs a branch to run beside other calls.
+      const name = `ask ${digest(keyed(send.label, send.key))}`;
+      const body = (branch: Branch): Promise<Data> => this.#converse(branch, send, timeout);
+      return runBranch(attempt, parent, name, body, name, { mayOverlap: true });
+    });
+  }
+
+  #message(value: unknown, options: operations.ReportOptions, waits: boolean): Operation {
+    return operations.sendToConversation(this.#place.attempt, value, options, { ...this.#target, waits });
+  }
+
+  async #converse<Data>(branch: Branch, send: Operation, timeout: operations.When): Promise<Data> {
+    const { attempt } = this.#place;
+    const id = await perform<string>(attempt, branch, () => send);
+    const first = await perform<Json>(attempt, branch, () =>
+      operations.select(attempt, [], { children: [id], timeout }),
+    );
     if (first.kind === "timeout") {
       throw new DOMException(`the turn ${id} of ${this.#target.agent} has not finished in time`, "TimeoutError");
     }
-    const [task] = await this.#perform<[Task]>(() => operations.join(attempt, [id]));
+    const [task] = await perform<[Task]>(attempt, branch, () => operations.join(attempt, [id]));
     if (task.status !== "completed") throw new TaskFailed(task);
     return task.data;
-  }
-
-  #send(value: unknown, options: operations.ReportOptions, waits: boolean): Promise<string> {
-    const to = { ...this.#target, waits };
-    return this.#perform(() => operations.sendToConversation(this.#place.attempt, value, options, to));
   }
 
   async #readState(): Promise<Json> {

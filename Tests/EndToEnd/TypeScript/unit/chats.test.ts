@@ -72,10 +72,19 @@ for (const interrupt of [false, true]) {
 
     test("parallel asks need no inferred rule", async () => {
       const env = create(
-        (ctx) => Promise.all(["a", "b", "a"].map((fact) => ctx.conversation("memory", "m").ask(fact))),
+        async (ctx) => {
+          const other = ctx.conversation("memory", "m");
+          const replies = await Promise.all(["a", "b", "a"].map((fact) => other.ask(fact)));
+          return [...replies, await other.ask("a")];
+        },
         { interrupt, explicit: true },
       );
-      assert.deepEqual(await env.conversation("chat", "a").ask("hi"), ["1 of null", "2 of null", "3 of null"]);
+      assert.deepEqual(await env.conversation("chat", "a").ask("hi"), [
+        "1 of null",
+        "2 of null",
+        "3 of null",
+        "4 of null",
+      ]);
     });
 
     test("a taken message ends with its taker, and a late one becomes a turn", async () => {
