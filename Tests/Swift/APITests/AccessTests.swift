@@ -108,7 +108,7 @@ struct AccessTests {
                     if case .needsForTask = route.access {
                         isExpected = isAllowed && (isOwn || Self.reachingAllTasks.contains(role))
                     }
-                    if route.operation == "export_task" {
+                    if ["export_task", "export_directory", "export_directory_pack"].contains(route.operation) {
                         isExpected = isExpected && Self.permissions(of: role).contains(.workQueues)
                     }
                     if route.operation == "read_stream" {

@@ -37,7 +37,8 @@ struct TaskTests {
                     "prediction", "assigned_agents", "agent_results", "result", "output", "summary", "quality_score",
                     "success_rate", "duration_seconds", "execution_metadata", "error_details", "created_at",
                     "updated_at",
-                    "started_at", "completed_at", "created_by", "team", "assignee", "parent_id", "tags", "revision",
+                    "started_at", "completed_at", "created_by", "team", "assignee", "parent_id", "tags", "files",
+                    "revision",
                 ])
             #expect(task.json["output"]?.stringValue == "a report")
             #expect(task.json["prediction"]?["samples"]?.integer == 0 && task.json["error_details"]?.isNull == true)

@@ -94,12 +94,17 @@ extension ChatRequest {
             answerTokens?.description,
         ]
         let parameters: [JSONValue] = extras?.members.map { [.string($0.name), $0.value] } ?? []
-        return [
+        // A provider may get a note in place of a client's own PDF, but never in place of a stored one.
+        let files: [JSONValue] =
+            storedFileTypes.isEmpty && !omitsOlderFiles
+            ? [] : [.array(storedFileTypes.sorted().map(JSONValue.string)), .bool(omitsOlderFiles)]
+        let fields: [JSONValue] = [
             .array(messages.map(\.cacheIdentity)), .array(functions), choice, shape,
             .array(numbers.map(JSONValue.text)),
             .array(stop.map(JSONValue.string)), .bool(toolsAreOptional), .text(extras?.dialect.rawValue),
             .array(parameters), .text(reasoningEffort), .text(placeholderOwner), original?.cacheIdentity ?? .null,
         ]
+        return .array(fields + files)
     }
 }
 

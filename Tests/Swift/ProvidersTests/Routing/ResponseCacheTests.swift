@@ -87,6 +87,7 @@ struct ResponseCacheTests {
             { $0.extras = ExtraParameters(dialect: .openAIChat, members: [.init(name: "n", value: 1)]) },
             { $0.extras = ExtraParameters(dialect: .openAIChat, members: [.init(name: "n", value: 2)]) },
             { $0.reasoningEffort = "low" }, { $0.placeholderOwner = "olga" },
+            { $0.storedFileTypes = ["application/pdf"] }, { $0.omitsOlderFiles = true },
             { $0.original = OriginalRequest(.anthropicMessages, body: JSONNode(["future": 1]), source: []) },
             { $0.original = OriginalRequest(.anthropicMessages, body: JSONNode(["future": 2]), source: []) },
             {
@@ -103,8 +104,8 @@ struct ResponseCacheTests {
         #expect(Set(keys).count == changes.count)
         let values: [Any] = [question, question.messages[0], ToolDefinition(name: "f", parameters: [:])]
         // The router sets `affordableTokens` after it has computed the key, and stores no response that it has cut.
-        // It also sets `isMinimal` and `redactedValues` later.
-        #expect(values.map(fieldCount) == [18, 5, 4], "add new fields to cacheIdentity")
+        // It also sets `isMinimal` and `redactedValues` later. Only the journal reads `fileReferences`.
+        #expect(values.map(fieldCount) == [20, 6, 4], "add new fields to cacheIdentity")
     }
 
     private func fieldCount(_ value: Any) -> Int { Mirror(reflecting: value).children.count }
