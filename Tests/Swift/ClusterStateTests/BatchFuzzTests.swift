@@ -116,6 +116,7 @@ private struct BatchRun {
         case 22..<50 where live.count > 14: try cluster.cancel(id)
         case 22..<28: try cluster.sendTurn("t\(step)", to: name)
         case 28..<32: try leaveJobs(step)
+        case 36..<42 where state.supportsChats: try cluster.request(generator.chatCommand(state))
         case 32..<36:
             try cluster.submit("t\(step)") { spec in
                 spec.steps = TaskSpec.steps(1 + random.below(2))

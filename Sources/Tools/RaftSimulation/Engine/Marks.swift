@@ -17,7 +17,7 @@ struct Marks {
         case writeAcknowledged, readAnswered, outcomeUnknown, taskCompleted
         case jobCompleted, leaseExpired, staleLeaseRefused, waitEnded, stepSuspended, stepHandedOff
         case turnCommitted, tokenUsed, reportAccepted, conversationLoaded, conversationLossAccepted, conversationDeleted
-        case reportsToEvictedBatched
+        case reportsToEvictedBatched, messageTaken, turnRetried, turnSent, conversationChanged, customerErased
         case clockJumped, clockOutvoted, clockHandover, clockJumpLogged
     }
 

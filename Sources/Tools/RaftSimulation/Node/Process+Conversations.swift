@@ -8,7 +8,7 @@ import SwiftProtobuf
 extension Process {
     private static let agent = "chat"
     private static let owner = "owner"
-    private static let tenant = "default"
+    static let tenant = "default"
 
     func actForConversations() {
         guard machine.machineVersion >= ClusterState.conversationsSince, proposals.pending.isEmpty,
@@ -76,6 +76,7 @@ extension Process {
 
     /// A turn makes its own ID the state, and appends the state that it has read to the history.
     private func report(on task: TaskKey, lease: Data) -> Command.OneOf_Body {
+        if let taking = taking(by: task, lease: lease) { return .checkpointSaved(taking) }
         if let child = child(of: task, lease: lease) { return .childSpawned(child) }
         var command = JobReported()
         command.leaseSha256 = lease
@@ -90,13 +91,18 @@ extension Process {
         return .jobReported(command)
     }
 
-    /// Some turns start a detached job, which reports to the conversation.
+    /// Some turns start a detached job, which reports to the conversation or sends to another one.
     private func child(of task: TaskKey, lease: Data) -> ChildSpawned? {
         guard world.isDisturbed, let parent = machine.task(task), parent.record.children == 0,
             world.random.workload.chance(perMille: parent.spec.isTurn ? 600 : 800)
         else { return nil }
-        let report = message(to: parent.record.lineage.conversation.name, isBusy: false)
         var command = ChildSpawned()
+        var name = parent.record.lineage.conversation.name
+        if !parent.spec.isTurn, machine.supportsChats, world.random.workload.chance(perMille: 200) {
+            name.key = "a"
+            command.targetCode = .shared
+        }
+        let report = message(to: name, isBusy: false)
         command.holder.taskID = task.id
         command.holder.leaseSha256 = lease
         command.name = "child"
@@ -125,9 +131,11 @@ extension Process {
         case 2: return .conversationTokensEnded(.with { $0.name = name })
         case 3: return .conversationTokenCreated(token(for: name))
         case 4: return .tasksErased(.with { $0.taskIds = world.monitor.turnOrder.lastErasedTurns })
+        case 5...8 where machine.supportsChats: return repairCommand(for: name, known: known)
         default:
             var command = message(to: name, isBusy: known?.queuedTurns.isEmpty == false)
             command.turn.token = machine.conversationTokenIDs(of: name, tenant: Self.tenant).last ?? 0
+            if machine.supportsChats, command.turn.ifBusyCode == .queue { command.turn.ifBusyCode = .steer }
             return .submitTask(command)
         }
     }
@@ -144,10 +152,11 @@ extension Process {
         command.spec.limits.messageBytes = 100
         command.spec.limits.queuedTurns = 2
         command.spec.limits.connections = 1
+        command.spec.maySteer = machine.supportsChats
         return command
     }
 
-    private func message(to name: ConversationName, isBusy: Bool) -> SubmitTask {
+    func message(to name: ConversationName, isBusy: Bool) -> SubmitTask {
         var step = PlanStep()
         step.id = "s"
         step.agent = Self.agent
@@ -159,6 +168,7 @@ extension Process {
         command.spec.autoExecute = true
         command.spec.isTurn = true
         command.spec.steps = [step]
+        if let customer = customer(of: name) { command.spec.customer = customer }
         command.turn.name = name
         command.turn.message = Payload(bytes: "1".utf8)
         command.turn.ifBusyCode = isBusy ? .reject : .queue

@@ -8,6 +8,7 @@ import TestSupport
 struct BatchComparison {
     enum Kind: String, CaseIterable {
         case checkpoint, stream, wait, child, report, completion, turnCommit, suspension, approval, replayReport, claim
+        case take, sentTurn
     }
 
     /// How often each kind of command was applied, and how often it was accepted.
@@ -74,10 +75,10 @@ struct BatchComparison {
 
     private static func kind(of command: BatchedCommand) -> Kind? {
         switch command.body {
-        case .checkpointSaved: .checkpoint
+        case .checkpointSaved(let checkpoint): checkpoint.takenMessages.isEmpty ? .checkpoint : .take
         case .streamsWritten: .stream
         case .waitRequested: .wait
-        case .childSpawned(let child): child.hasTurn ? .report : .child
+        case .childSpawned(let child): child.targetCode != .origin ? .sentTurn : child.hasTurn ? .report : .child
         case .jobReported(let report): report.hasConversation ? .turnCommit : .completion
         case .stepSuspended: .suspension
         case .approvalRequested: .approval

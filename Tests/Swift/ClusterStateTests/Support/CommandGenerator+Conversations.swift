@@ -9,6 +9,7 @@ extension CommandGenerator {
     mutating func conversationCommand(_ state: ClusterState) -> Command.OneOf_Body {
         let name = ConversationName.chat(random.chance(2) ? "" : "k\(random.below(6))")
         let known = state.conversation(named: name, tenant: "default") ?? ConversationRecord()
+        if state.supportsChats, random.chance(12) { return chatCommand(state) }
         let actor = random.chance(70) ? "alice" : ""
         switch random.below(100) {
         case 0..<4: return conversationFlush(state)

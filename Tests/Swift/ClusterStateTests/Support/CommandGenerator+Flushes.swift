@@ -55,6 +55,7 @@ extension CommandGenerator {
         if random.chance(15), let replay = state.leasedReplays.randomElement(using: &random) {
             return .reporting(ReplayOutcomeCode.allCases[random.below(4)], by: StepHolder(replay))
         }
+        if state.supportsChats, let command = chatLeaseCommand(state, newID: randomID("chat")) { return command }
         let jobs = Array(state.leasedJobs)
         let senders = jobs.filter { !$0.task.spec.isTurn && $0.task.record.lineage.hasConversation }
         let evicted = senders.filter {

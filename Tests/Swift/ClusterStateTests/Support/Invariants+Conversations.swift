@@ -55,6 +55,20 @@ extension Invariants {
         for (_, row) in state.tables.conversations.rows where row.record.hasTentative && !row.record.hasErasure {
             require("a tentative load is in use", state.awaitsLoad(row.record) || state.isLost(row.record))
         }
+        for (_, row) in state.tables.conversations.rows where !row.record.isPlaceholder {
+            let conversation = row.record
+            let found = kept.incarnations(matching: .customer(conversation.customer), tenant: conversation.tenant)
+            require("search", conversation.customer.isEmpty || found.contains(conversation.incarnation))
+            let running = state.turn(conversation.runningTurn, of: conversation)?.taskID
+            for turn in conversation.queuedTurns.compactMap({ state.turn($0, of: conversation) }) {
+                require(
+                    "a message stays taken by a turn that has ended", turn.takenBy.isEmpty || turn.takenBy == running)
+                let label = turn.task.flatMap { state.task($0) }?.spec.customer.label ?? ""
+                require(
+                    "a turn has another customer",
+                    label.isEmpty || label == conversation.customer || state.awaitsLoad(conversation))
+            }
+        }
         for (task, _) in kept.turns {
             require("a deleted task has a message", !state.isDeleted(task))
             guard let record = state.tables.tasks[task], record.awaitsTurn else { continue }
