@@ -8,7 +8,7 @@ import time
 import amas
 
 PREFIX = sys.argv[1]
-worker = amas.Worker(PREFIX, lease_seconds=2)
+worker = amas.Worker(PREFIX)
 LARGE_BYTES = 1_200_000
 
 

@@ -8,7 +8,6 @@ import os
 import secrets
 import subprocess
 import sys
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -80,10 +79,9 @@ class Drill:
             assert {task.status for task in tasks.values()} == {"completed"}
             conversation = self.conversation("chat", f"{customer}/{chat}")
             assert sorted(conversation.history()) == sorted(sent)
-            takers = {turn["task_id"]: turn["taken_by"] for turn in conversation.turns()}
             results = {task.id: task.data for task in tasks.values()}
             for number, task in tasks.items():
-                assert number in results[takers.get(task.id) or self.taker(task.id)]
+                assert number in results[self.taker(task.id)]
             steered += sum(task.data is None for task in tasks.values())
         for customer in self.customers:
             expected = sorted(number for chat in range(CHATS) for number in self.sent[customer, chat])
@@ -216,14 +214,14 @@ def test_no_update_is_lost_and_nothing_of_an_erased_customer_is_left(cluster, st
         workers.append(drill.start_worker())
     with drill.while_sending(), dead_leader(cluster):
         pass
-    eventually(lambda: erased.found(store) == set(KINDS), "the search to find every marker", SECONDS, interval=1)
+    assert erased.found(store) == set(KINDS)
 
     path = f"/api/v1/customers/{erased.label}"
     with drill.while_sending():
         assert cluster.send("DELETE", path, headers={"Prefer": "wait=0"}).status == 202
         assert cluster.send("GET", "/api/v1/chat/ai-sdk/messages", token=erased.token).status == 401
         with dead_leader(cluster):
-            threading.Thread(target=workers.pop(0).kill).start()
+            workers.pop(0).kill()
             workers.append(drill.start_worker())
     report = drill.client.erase_customer(erased.label, timeout=SECONDS)
     assert report["status"] == "finished"

@@ -1,6 +1,7 @@
 """Customers, steering and repair over plain HTTP, with what the conformance scenarios do not reach."""
 
 import json
+import secrets
 from urllib.parse import quote
 
 import pytest
@@ -166,10 +167,11 @@ def test_a_repeated_retry_with_an_idempotency_key_starts_no_turn(queue, chat):
 
 def test_a_redacted_text_is_not_written_back(queue, chat, archive):
     task_id = chat.send()
-    chat.complete(state={"card": "4111 1111 1111 1111", "step": 1})
+    key = "ghp_" + secrets.token_hex(18)
+    chat.complete(state={"key": key, "step": 1})
     archive(task_id)
     read = chat.get()
-    assert "4111" not in json.dumps(read["state"])
+    assert key not in json.dumps(read["state"])
     change = {"revision": read["revision"], "state": read["state"] | {"step": 2}}
     assert problem(queue.send("PATCH", chat.path, change)) == (422, "invalid")
     assert queue.send("PATCH", chat.path, change | {"state": {"step": 2}}).json["state"] == {"step": 2}

@@ -1,14 +1,15 @@
 """Measures an early and a late turn, and the cost of conversations that only PostgreSQL has."""
 
 import statistics
+import time
 from pathlib import Path
 
 import amas
-from harness import NODES, Cluster, eventually, log, print_figure, running_cluster
+from harness import NODES, Cluster, Failure, eventually, log, print_figure, running_cluster
 from harness.archive import settle
 from options import arguments
 from small_task import metric
-from support_chat import fill, new_worker, time_turn
+from support_chat import AGENT, MESSAGE, fill, new_worker, time_turn
 
 EARLY_TURN = 5
 LATE_TURN = 5_000
@@ -69,6 +70,26 @@ def measure_idle(cluster: Cluster, client: amas.Client, count: int) -> None:
     print_memory(cluster, f"with_{count}_idle")
 
 
+def measure_search(cluster: Cluster, client: amas.Client) -> None:
+    """The operator sees all owners, so a search by key tries every agent and owner."""
+    for sample in range(IDLE_SAMPLES):
+        client.conversation(AGENT, f"found{sample}", customer=f"found{sample}").ask(MESSAGE)
+    evict_all(cluster)
+    for field in "key", "customer":
+        durations = []
+        for sample in range(IDLE_SAMPLES):
+            start = time.perf_counter()
+            page = cluster.api("GET", f"/conversations?{field}=found{sample}")
+            durations.append(1_000 * (time.perf_counter() - start))
+            if [found["key"] for found in page["conversations"]] != [f"found{sample}"]:
+                raise Failure(f"the search by {field} returned {page}")
+        print_figure(f"conversations_search_by_{field}", statistics.median(durations), "ms")
+        print_figure(f"conversations_search_by_{field}_slowest", max(durations), "ms")
+    start = time.perf_counter()
+    client.erase_customer("found0")
+    print_figure("conversations_customer_erasure", time.perf_counter() - start, "s")
+
+
 def main() -> None:
     options = arguments("conversations").parse_args()
     with running_cluster(options.amas, None, options.port) as cluster:
@@ -79,6 +100,7 @@ def main() -> None:
         client = amas.Client(cluster.url, cluster.key)
         with new_worker(cluster, client):
             measure_idle(cluster, client, options.conversations)
+            measure_search(cluster, client)
 
 
 main()

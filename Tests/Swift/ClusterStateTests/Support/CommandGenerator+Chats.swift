@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Raft
 import SwiftProtobuf
 import TestSupport
 
