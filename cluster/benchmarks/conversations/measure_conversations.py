@@ -9,7 +9,7 @@ from harness import NODES, Cluster, Failure, eventually, log, print_figure, runn
 from harness.archive import settle
 from options import arguments
 from small_task import metric
-from support_chat import AGENT, MESSAGE, fill, new_worker, time_turn
+from support_chat import fill, new_worker, time_turn
 
 EARLY_TURN = 5
 LATE_TURN = 5_000
@@ -73,7 +73,7 @@ def measure_idle(cluster: Cluster, client: amas.Client, count: int) -> None:
 def measure_search(cluster: Cluster, client: amas.Client) -> None:
     """The operator sees all owners, so a search by key tries every agent and owner."""
     for sample in range(IDLE_SAMPLES):
-        client.conversation(AGENT, f"found{sample}", customer=f"found{sample}").ask(MESSAGE)
+        client.conversation("support", f"found{sample}", customer=f"found{sample}").ask("Where is my order?")
     evict_all(cluster)
     for field in "key", "customer":
         durations = []
