@@ -1,4 +1,4 @@
-"""Chats share their customer's memory while senders steer and nodes and workers die. One customer is erased meanwhile."""
+"""Chats share their customer's memory while senders steer, nodes and workers die, and another customer is erased."""
 
 import contextlib
 import hmac
@@ -22,10 +22,31 @@ CUSTOMERS = 8 if IS_FULL else 2
 CHATS = 3 if IS_FULL else 2
 MESSAGES_PER_PHASE = 10 if IS_FULL else 3
 SECONDS = 120
-KINDS = (
-    "label key message attached_file checkpoint large_checkpoint created_file stream log child approval error state "
-    "history result title parameters tag score upload upload_name slack memory"
-).split()
+KINDS = [
+    "label",
+    "key",
+    "message",
+    "attached_file",
+    "checkpoint",
+    "large_checkpoint",
+    "created_file",
+    "stream",
+    "log",
+    "child",
+    "approval",
+    "error",
+    "state",
+    "history",
+    "result",
+    "title",
+    "parameters",
+    "tag",
+    "score",
+    "upload",
+    "upload_name",
+    "slack",
+    "memory",
+]
 
 
 class Drill:

@@ -169,7 +169,10 @@ def test_a_reply_has_reasoning_sources_and_the_latest_parts(visitor):
     reply = visitor.run("chat.send('research', { context: { path: '/cart' } }).then(({ id }) => chat.reply(id))")
     assert (reply["text"], reply["reasoning"]) == ("re: research", "Let me see.\n\nFound.")
     assert reply["sources"] == [{"url": "https://example.com/", "title": "Returns"}]
-    assert reply["parts"] == [{"name": "order", "id": "7", "data": "shipped"}, {"name": "page", "data": {"path": "/cart"}}]
+    assert reply["parts"] == [
+        {"name": "order", "id": "7", "data": "shipped"},
+        {"name": "page", "data": {"path": "/cart"}},
+    ]
 
 
 def test_a_token_steers_only_with_that_right(visitor):

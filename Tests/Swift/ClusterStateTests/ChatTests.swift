@@ -86,7 +86,9 @@ struct SteeringTests {
 
     @Test("a turn with an unknown outcome is not retried, and another one is retried once")
     mutating func retries() throws {
-        #expect(try cluster.request(.submitTask(.retry("early", of: cluster.turn("first")))).rejection == .conversation(.notRetriable))
+        #expect(
+            try cluster.request(.submitTask(.retry("early", of: cluster.turn("first")))).rejection
+                == .conversation(.notRetriable))
         var once = CheckpointSaved()
         once.holder = running
         once.name = "charge"
@@ -94,7 +96,9 @@ struct SteeringTests {
         once.details.onceCode = .started
         try cluster.request(.checkpointSaved(once))
         try cluster.cancel("first")
-        #expect(try cluster.request(.submitTask(.retry("again", of: cluster.turn("first")))).rejection == .conversation(.unknownOutcome))
+        #expect(
+            try cluster.request(.submitTask(.retry("again", of: cluster.turn("first")))).rejection
+                == .conversation(.unknownOutcome))
         try cluster.sendTurn("second")
         try cluster.cancel("second")
         #expect(try cluster.request(.submitTask(.retry("retry", of: cluster.turn("second")))).rejection == nil)
