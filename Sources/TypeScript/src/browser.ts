@@ -82,6 +82,8 @@ export interface Turn {
 /** A turn's reply so far. */
 export interface Reply extends ReplyParts {
   status: "running" | "waiting_approval" | "completed" | "failed" | "cancelled";
+  /** True if the turn has failed because an approval was rejected, which a page need not show as an error. */
+  isRejected: boolean;
   /** The emitted strings, or else a returned one. It shrinks when items are discarded. */
   text: string;
   values: Json[];
@@ -178,6 +180,7 @@ export class Conversation {
       const text = transcript.text || (typeof data === "string" ? data : "");
       const reply = {
         status,
+        isRejected: status === "failed" && task.is_rejected === true,
         text,
         values,
         isTruncated,

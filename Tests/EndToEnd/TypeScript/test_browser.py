@@ -104,6 +104,14 @@ def test_the_ends_of_a_reply(visitor, action, outcome):
     assert visitor.run("ending.then((reply) => [reply.status, reply.data], (error) => error.name)") == outcome
 
 
+def test_a_reply_says_that_a_rejection_has_ended_it(visitor):
+    visitor.load()
+    visitor.run("chat.send('order').then(follow)")
+    visitor.sees("waiting_approval", "")
+    visitor.run("chat.reject(id, reply.approvals[0])")
+    assert visitor.run("ending.then((reply) => [reply.status, reply.isRejected])") == ["failed", True]
+
+
 def test_a_message_fails_over_and_is_sent_once(visitor):
     lossy = f"{visitor.site}/lossy"
     statuses = []
@@ -195,6 +203,7 @@ def test_a_failed_turn_is_retried_and_rated(visitor):
     visitor.load()
     visitor.run("chat.send('flaky').then(follow)")
     visitor.sees("failed", "")
+    assert visitor.run("reply.isRejected") is False
     failed = visitor.run("id")
     visitor.run("chat.retry(id).then(follow)")
     visitor.sees("completed", "re: flaky")

@@ -7,10 +7,12 @@ export const REASONING = "amas.reasoning";
 const SOURCE = "amas.source";
 const DATA = "amas.data";
 const DATA_NAME = /^[A-Za-z0-9_-]{1,64}$/;
+/** Pages show a source as a link, and a model may have chosen it, so it must not be able to run a script. */
+const LINK = /^(https?:\/\/|\/)/i;
 
 /** A page that a reply cites. */
 export interface Source {
-  /** Any text of the agent. Check its scheme before you use it as a link. */
+  /** Starts with `http://`, `https://` or `/`. */
   url: string;
   title?: string;
 }
@@ -65,17 +67,26 @@ export function partsOf(values: readonly Json[]): ReplyParts {
   const sources: Source[] = [];
   // A part without an ID has its position as the key, so nothing replaces it.
   const parts = new Map<string | number, DataPart>();
+  let isInBlock = false;
   for (const [position, value] of values.entries()) {
     if (isReasoning(value)) {
-      const startsBlock = reasoning !== "" && !isReasoning(values[position - 1]);
-      reasoning += startsBlock ? `\n\n${value.text}` : value.text;
-    } else if (value?.type === SOURCE && typeof value.url === "string") {
+      if (value.text === "") continue;
+      reasoning += reasoning === "" || isInBlock ? value.text : `\n\n${value.text}`;
+      isInBlock = true;
+      continue;
+    }
+    // As in the chat protocols, only a new part ends a block of reasoning.
+    let isNewPart = value !== "" && value?.type !== "tool_result";
+    if (value?.type === SOURCE && typeof value.url === "string" && LINK.test(value.url)) {
       const { type: _, ...source } = value;
       sources.push(source);
     } else if (value?.type === DATA && typeof value.name === "string") {
       const { type: _, ...part } = value;
-      parts.set(typeof part.id === "string" ? `${part.name} ${part.id}` : position, part);
+      const key = typeof part.id === "string" ? `${part.name} ${part.id}` : position;
+      isNewPart = !parts.has(key);
+      parts.set(key, part);
     }
+    if (isNewPart) isInBlock = false;
   }
   return { reasoning, sources, parts: [...parts.values()] };
 }

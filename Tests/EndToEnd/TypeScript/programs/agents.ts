@@ -60,8 +60,10 @@ worker.agent(
         ctx.emitData("order", "open", { id: "7" });
         ctx.emitSource("https://example.com/", { title: "Returns" });
         ctx.emitData("page", ctx.messageContext);
-        ctx.emitReasoning("Found.");
+        ctx.emitSource("javascript:alert(1)");
+        ctx.emitReasoning("Fou");
         ctx.emitData("order", "shipped", { id: "7" });
+        ctx.emitReasoning("nd.");
       });
     }
     if (ctx.files.length > 0) {
@@ -70,6 +72,7 @@ worker.agent(
       await ctx.step("show", () => ctx.emit({ preview: copies[0] }));
       return copies;
     }
+    if (ctx.message === "order") await ctx.approval("order", { public: true });
     if (ctx.message === "refund") {
       await ctx.step("check", () => ctx.emit("Checked. "));
       try {
