@@ -15,7 +15,7 @@ EVENT = TypeAdapter(core.Event)
 class Page:
     """`shown` has the texts, a (name, arguments, result) for each tool call, and a (type, content) for other parts.
 
-    `status` is that of the last reply.
+    `status` is that of the last reply, and `needs_reload` whether its response has asked for a reload.
     """
 
     def __init__(self, holder):
@@ -34,8 +34,19 @@ class Page:
         assert until is None and not self.open_texts
         return self
 
+    def steer(self, text):
+        """Puts the message before the running reply, as the manual does."""
+        place = max((index + 1 for index, each in enumerate(self.messages) if each["role"] == "user"), default=0)
+        self.messages.insert(place, self.user_message(text))
+        return self.post(**self.STEER)
+
+    def send(self, text, **fields):
+        self.messages.append(self.user_message(text))
+        return self.post(**fields)
+
     def connect(self, method, path, body=None):
         response = self.holder.open(method, path, body)
+        self.needs_reload = False
         self.status = None
         self.open_texts = {}
         self.events = iter(()) if response.status == 204 else events_of(response)
@@ -43,17 +54,15 @@ class Page:
 
 
 class AISDKPage(Page):
-    def send(self, text, **fields):
-        self.messages.append({"id": unique("message"), "role": "user", "parts": [{"type": "text", "text": text}]})
-        return self.post(**fields)
+    STEER = {"if_busy": "steer"}
+
+    def user_message(self, text):
+        return {"id": unique("message"), "role": "user", "parts": [{"type": "text", "text": text}]}
 
     def post(self, **fields):
         body = {"id": "chat", "trigger": "submit-message", "messages": self.messages}
         request_types.SubmitMessage.model_validate(body)
         return self.connect("POST", "/chat/ai-sdk", body | fields)
-
-    def steer(self, text):
-        return self.send(text, if_busy="steer")
 
     def retry(self):
         return self.post(trigger="regenerate-message", messageId=self.messages.pop()["id"])
@@ -110,6 +119,8 @@ class AISDKPage(Page):
                 tool.update(state="output-error", errorText=chunk["errorText"])
             case "tool-approval-request":
                 tool.update(state="approval-requested", approval={"id": chunk["approvalId"]})
+            case "message-metadata":
+                self.needs_reload = chunk["messageMetadata"].get("reload", False)
             case "finish":
                 self.status = "completed" if chunk["finishReason"] == "stop" else "waiting"
             case "abort":
@@ -135,12 +146,10 @@ class AISDKPage(Page):
 
 
 class AGUIPage(Page):
-    def send(self, text, **fields):
-        self.messages.append({"id": unique("message"), "role": "user", "content": text})
-        return self.post(**fields)
+    STEER = {"forwardedProps": {"if_busy": "steer"}}
 
-    def steer(self, text):
-        return self.send(text, forwardedProps={"if_busy": "steer"})
+    def user_message(self, text):
+        return {"id": unique("message"), "role": "user", "content": text}
 
     def retry(self):
         return self.post(forwardedProps={"retry": True})
@@ -152,6 +161,7 @@ class AGUIPage(Page):
         return self.connect("POST", "/chat/ag-ui", body | fields)
 
     def load(self):
+        self.messages = []
         return self.post()
 
     def decide(self, approved):
@@ -201,6 +211,8 @@ class AGUIPage(Page):
             case "TOOL_CALL_RESULT":
                 result = {"toolCallId": event["toolCallId"], "content": event["content"]}
                 self.messages.append({"id": event["messageId"], "role": "tool", **result})
+            case "CUSTOM" if event["name"] == "reload":
+                self.needs_reload = True
             case "RUN_FINISHED":
                 outcome = event["outcome"]
                 self.interrupts = outcome.get("interrupts")

@@ -234,25 +234,134 @@ def test_the_retry_button(pages):
     assert page.holder.get(f"/chat/ai-sdk/messages?before={third['task_id']}")["messages"] == []
 
 
-def test_a_steering_message_gets_the_reply_of_its_taker(pages):
-    may_go_on = threading.Event()
-
+def test_a_retry_replaces_the_parts_of_the_failed_reply(cluster, pages):
     def agent(ctx):
-        ctx.emit("Wait. ")
-        ctx.step("pause", may_go_on.wait, TIMEOUT)
-        ctx.emit(" and ".join([ctx.message, *ctx.new_messages()]))
+        number = len(ctx.unfinished_turns) + 1
+        ctx.emit_reasoning(f"Try {number}.")
+        ctx.emit_source(f"https://example.com/{number}")
+        ctx.emit_data("progress", {"try": number}, id="p")
+        if number < 3:
+            raise amas.NonRetryableError("down")
 
     new_page = pages(agent)
-    first = new_page().send("tea").read(until="Wait. ")
+    new_page().send("Hi").read().retry().read()
+    page = new_page().load().read().retry().read()
+    expected = ["Hi", ("reasoning", "Try 3."), ("source", {"url": "https://example.com/3"}), ("progress", {"try": 3})]
+    assert page.shown == page.post().read().shown == expected
+    assert page.holder.request("POST", "/chat/feedback", {"id": page.messages[-1]["id"], "rating": "up"}).status == 204
+    assert len(cluster.api("GET", f"/tasks/{turns_of(page)[0]['task_id']}/scores")["scores"]) == 1
+
+
+@pytest.mark.parametrize("pages", [AGUIPage], indirect=True)
+def test_a_retry_needs_a_boolean_and_no_messages(pages):
+    def agent(ctx):
+        if not ctx.unfinished_turns:
+            raise amas.NonRetryableError("down")
+        return "Hello"
+
+    new_page = pages(agent)
+    assert new_page().retry().read().shown == []
+    with pytest.raises(AssertionError, match="must be true or false"):
+        new_page().send("Hi").read().post(forwardedProps={"retry": "true"}).read()
+    assert new_page().retry().read().shown == ["Hi", "Hello"]
+
+
+@pytest.mark.parametrize("pages", [AISDKPage], indirect=True)
+def test_a_stream_has_no_key_that_the_ai_sdk_refuses(pages):
+    data = {"a": [{"__proto__": 1, "constructor": "kept"}], "constructor": {"prototype": 1}}
+    page = pages(lambda ctx: ctx.emit_data("echo", data))().send("Hi").read()
+    assert page.shown == ["Hi", ("echo", {"a": [{"constructor": "kept"}]})]
+
+
+@pytest.fixture
+def steered(pages, client):
+    """Returns a page whose first turn waits, and a function that lets the newest first turn go on in a given way."""
+
+    def agent(ctx):
+        if ctx.message != "tea":
+            return f"Only {ctx.message}."
+        ctx.emit("Wait. ")
+        way = ctx.receive("go")
+        ctx.emit(" and ".join(["Tea", *([] if way == "ignore" else ctx.new_messages())]))
+        if way == "fail":
+            raise amas.NonRetryableError("down")
+        if way == "ask":
+            ctx.approval("order", "Order it", public=True)
+        if way == "wait":
+            ctx.receive("end")
+
+    def go(way, topic="go"):
+        client.send(next(turn for turn in turns_of(page) if turn["message"] == "tea")["task_id"], topic, way)
+
+    page = pages(agent)(steer=True).send("tea").read(until="Wait. ")
+    return page, go
+
+
+def reloaded(page):
+    return type(page)(page.holder).load()
+
+
+def test_a_steered_reply_is_shown_once_and_live(steered):
+    page, go = steered
+    page.steer("milk").steer("sugar")
+    go("wait")
+    expected = ["tea", "milk", "sugar", "Wait. Tea and milk and sugar"]
+    assert page.read(until=expected[-1]).shown == reloaded(page).read(until=expected[-1]).shown == expected
+    go(None, "end")
+    assert (page.read().shown, page.status, page.needs_reload) == (expected, "completed", False)
+    assert reloaded(page).read().shown == expected
+    taken, _, taker = turns_of(page)
+    assert taken["taken_by"] == page.holder.get(f"/tasks/{taken['task_id']}")["taken_by"] == taker["task_id"]
+    assert page.holder.get(f"/chat/ai-sdk/messages?before={taken['task_id']}:message")["messages"] == []
+
+
+@pytest.mark.parametrize(
+    ("way", "reply", "status"),
+    [("ignore", "Wait. Tea", "completed"), ("fail", "Wait. Tea and milk", "The reply failed.")],
+)
+def test_a_steering_message_that_becomes_a_turn_asks_for_a_reload(steered, way, reply, status):
+    page, go = steered
+    page.steer("milk")
+    go(way)
+    assert (page.read().shown, page.status, page.needs_reload) == (["tea", "milk", reply], status, True)
+    assert page.load().read().shown == ["tea", reply, "milk", "Only milk."]
+
+
+def test_a_steering_message_that_is_too_late_gets_the_rest_of_the_reply(steered):
+    page, go = steered
+    go("take")
+    assert not reloaded(page).read().needs_reload
+    assert (page.steer("milk").read().shown, page.needs_reload) == (["tea", "milk", "Wait. Tea"], True)
+
+
+def test_a_queued_reply_asks_for_a_reload(steered):
+    page, go = steered
+    page.send("milk")
+    go("take")
+    assert (page.read().shown, page.needs_reload) == (["tea", "Wait. ", "milk", "Only milk."], True)
+    assert (page.load().read().shown, page.needs_reload) == (["tea", "Wait. Tea", "milk", "Only milk."], False)
+
+
+@pytest.mark.parametrize("is_before_reply", [True, False])
+def test_a_steered_turn_gets_its_approval(steered, is_before_reply):
+    page, go = steered
+    page.steer("milk") if is_before_reply else page.send("milk", **page.STEER)
+    go("ask")
+    assert page.read().status == reloaded(page).read().status == "waiting"
+    expected = ["tea", *([] if is_before_reply else ["Wait. "]), "milk", "Wait. Tea and milk"]
+    assert (page.decide(True).read().shown, page.status) == (expected, "completed")
+
+
+def test_a_stopped_turn_keeps_its_steering_messages(steered):
+    page, go = steered
+    page.steer("milk").steer("sugar").holder.request("POST", "/chat/stop")
+    assert (page.read().status, page.needs_reload) == ("cancelled", False)
+    assert page.shown == reloaded(page).read().shown == ["tea", "milk", "sugar", "Wait. "]
+
+
+def test_a_token_steers_only_with_that_right(pages):
     with pytest.raises(AssertionError, match="cannot steer"):
-        new_page().steer("salt").read()
-    second = new_page(steer=True).steer("milk")
-    may_go_on.set()
-    assert first.read().shown == ["tea", "Wait. tea and milk"]
-    assert (second.read().shown, second.status) == (["milk", "Wait. tea and milk"], "completed")
-    assert new_page().load().read().shown == ["tea", "milk", "Wait. tea and milk"]
-    taken, taker = turns_of(first)
-    assert taken["taken_by"] == first.holder.get(f"/tasks/{taken['task_id']}")["taken_by"] == taker["task_id"]
+        pages(lambda ctx: None)().steer("salt").read()
 
 
 def test_thumbs_become_the_score_visitor(cluster, client, pages):

@@ -334,3 +334,30 @@ def test_what_a_token_sends_and_uploads_belongs_to_its_customer(cluster, queue, 
     erasure = cluster.api("DELETE", f"/customers/{customer}")
     assert (erasure["status"], erasure["tokens"], erasure["files"]) == ("finished", 2, 1)
     assert hold(key="files").request("GET", f"/files/{file['id']}").status == 404
+
+
+def test_a_token_gets_nothing_from_the_conversation_of_another_customer(queue, hold, archive):
+    early = hold(customer=unique("early"))
+    rightful = hold(customer=unique("rightful"), file_megabytes=1)
+    file = rightful.request("POST", f"{rightful.path}/files?name=a.json", [SECRET]).require_success("upload").json
+    task = rightful.send(SECRET)
+    queue.work("complete", turn(queue), approval={"name": "pay", "public": True})
+    (approval,) = rightful.get(f"/tasks/{task}")["approvals"]
+    reads = [f"{early.path}/turns", f"/tasks/{task}", f"/tasks/{task}/stream", f"/files/{file['id']}", STREAM]
+    requests = [("GET", path, None) for path in [*reads, "/chat/ai-sdk/messages", "/chat/ag-ui/messages"]] + [
+        ("POST", "/chat/feedback", {"id": task, "rating": "up"}),
+        ("POST", f"/tasks/{task}/approve", {"request": approval["request"]}),
+        ("POST", f"/tasks/{task}/cancel", None),
+        ("POST", f"{early.path}/retry", {"task_id": task}),
+    ]
+
+    def assert_refused(requests):
+        for each in requests:
+            reply = early.request(*each)
+            assert reply.status == 409 and "another customer" in reply.text, (each, reply)
+
+    assert_refused([*requests, ("POST", "/chat/stop", None)])
+    assert queue.task(task)["status"] == "waiting_approval"
+    rightful.request("POST", "/chat/stop")
+    archive(task)
+    assert_refused(requests)

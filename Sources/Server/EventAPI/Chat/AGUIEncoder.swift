@@ -43,7 +43,7 @@ struct AGUIEncoder: ChatEncoder {
             }
         }
         if !messages.contains(where: { $0["role"] == "reasoning" }),
-            let discarded = ids.first(where: { ChatID($0)?.detail.hasPrefix("\(ChatID.reasoning):") == true })
+            let discarded = ids.first(where: { ChatID($0)?.isOfReasoning == true })
         {
             messages.append(Self.reasoning("", id: discarded))
         }
@@ -92,6 +92,10 @@ struct AGUIEncoder: ChatEncoder {
     }
 
     func end(_ reply: Reply) -> [JSONValue] {
+        (reply.needsReload ? [["type": "CUSTOM", "name": "reload", "value": true]] : []) + ending(of: reply)
+    }
+
+    private func ending(of reply: Reply) -> [JSONValue] {
         switch reply.status {
         case .running: [error("disconnected", Reply.interruption)]
         case .failed: [error("failed", Reply.failure)]

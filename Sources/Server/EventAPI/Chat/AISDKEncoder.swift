@@ -12,12 +12,26 @@ struct AISDKEncoder: ChatEncoder {
 
     func start(_ reply: Reply) -> [JSONValue] {
         [
-            ["type": "start", "messageId": .string(reply.taskID), "messageMetadata": Self.metadata(.running)],
+            ["type": "start", "messageId": .string(reply.name), "messageMetadata": Self.metadata(.running)],
             ["type": continuesMessage ? "reset-step" : "start-step"],
         ]
     }
 
     func events(for change: ReplyChange, in reply: Reply) -> [JSONValue] {
+        chunks(for: change, in: reply).map(Self.withoutPrototypes)
+    }
+
+    /// The client's parser throws at `__proto__` and `constructor.prototype`, and an agent may repeat a visitor's JSON.
+    private static func withoutPrototypes(_ value: JSONValue) -> JSONValue {
+        if let elements = value.arrayValue { return .array(elements.map(withoutPrototypes)) }
+        guard case .object(let object) = value else { return value }
+        let kept = object.members.filter {
+            $0.name != "__proto__" && ($0.name != "constructor" || $0.value["prototype"] == nil)
+        }
+        return .object(JSONObject(kept.map { .init(name: $0.name, value: withoutPrototypes($0.value)) }))
+    }
+
+    private func chunks(for change: ReplyChange, in reply: Reply) -> [JSONValue] {
         switch change {
         case .reset: return [["type": "reset-step"]]
         case .textStarted(let kind, let id): return [["type": .string("\(kind.rawValue)-start"), "id": .string(id)]]
@@ -58,9 +72,10 @@ struct AISDKEncoder: ChatEncoder {
             case .completed, .rejected: ["type": "finish", "finishReason": "stop"]
             case .waitingApproval: ["type": "finish", "finishReason": "tool-calls"]
             }
-        return [
-            ["type": "finish-step"], ["type": "message-metadata", "messageMetadata": Self.metadata(reply.status)], last,
-        ]
+        let metadata: JSONValue =
+            reply.needsReload
+            ? ["status": .string(reply.status.rawValue), "reload": true] : Self.metadata(reply.status)
+        return [["type": "finish-step"], ["type": "message-metadata", "messageMetadata": metadata], last]
     }
 
     static func messages(of exchange: Exchange) -> [JSONValue] {

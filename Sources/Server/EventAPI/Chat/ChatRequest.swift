@@ -55,7 +55,11 @@ struct ChatRequest {
         try await self.init(call, limits)
         busyPolicy = try BusyPolicy(body["forwardedProps"]?["if_busy"], field: "forwardedProps.if_busy")
         // The protocol has no request for a retry.
-        asksForRetry = body["forwardedProps"]?["retry"] == true
+        let retry = body["forwardedProps"]?["retry"] ?? .null
+        guard retry == .null || retry.boolValue != nil else {
+            throw .invalid("forwardedProps.retry", "must be true or false")
+        }
+        asksForRetry = retry == true
         replacedTask = repliedTask
         for entry in body["resume"]?.arrayValue ?? [] {
             let payload: JSONValue? = entry["status"] == "resolved" ? entry["payload"] : ["approved": false]
@@ -78,8 +82,18 @@ struct ChatRequest {
     /// What the page has to say about itself. An AG-UI client sends an empty list if there is nothing.
     var context: JSONValue? { body["context"].flatMap { $0 == .null || $0 == [] ? nil : $0 } }
 
-    /// The turn of whose reply the client has a part.
-    var repliedTask: String? { later.compactMap { ChatID($0["id"]?.stringValue) }.last?.task }
+    /// The turn of whose reply the client has a part. The IDs of reasoning name the first try of a retried turn.
+    var repliedTask: String? { later.compactMap { ChatID($0["id"]?.stringValue) }.last { !$0.isOfReasoning }?.task }
+
+    /// Whether the client has a part of this turn's reply before its newest message.
+    func hasEarlierReply(of task: String) -> Bool {
+        earlier.contains { $0["role"] != "user" && ChatID($0["id"]?.stringValue)?.task == task }
+    }
+
+    /// The client steers a reply that it cannot name, and which may have finished before the message arrives.
+    var steersUnknownReply: Bool {
+        busyPolicy == .steer && repliedTask == nil && earlier.dropLast().last?["role"] == "user"
+    }
 
     /// The AI SDK has `parts`, and AG-UI has `content` as text or as such parts.
     func newestMessage() throws(Problem) -> (id: String, text: String, attachments: [ChatAttachment]) {
@@ -106,7 +120,8 @@ enum BusyPolicy: String, CaseIterable {
     case queue, reject, steer
 
     init(_ value: JSONValue?, field: String) throws(Problem) {
-        guard let policy = BusyPolicy(rawValue: (value ?? "queue").stringValue ?? "") else {
+        guard let policy = BusyPolicy(rawValue: value == nil || value == .null ? "queue" : value?.stringValue ?? "")
+        else {
             throw .invalid(
                 field, "must be queue, reject or steer with a conversation token; cancel the turn to stop it")
         }

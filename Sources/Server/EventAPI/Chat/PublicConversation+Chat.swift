@@ -13,7 +13,7 @@ extension PublicConversation {
         let request = try await ChatRequest(aiSDK: call, limits)
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
-        let reply = try await startOfReply(to: turn(for: request))
+        let reply = try await startOfReply(for: request)
         return stream(reply, with: AISDKEncoder(continuesMessage: !request.later.isEmpty), place).markedForAISDK()
     }
 
@@ -21,7 +21,7 @@ extension PublicConversation {
     func resumeWithAISDK() async throws(Problem) -> Answer {
         let place = try routes.events.sockets.openStream(for: call.caller)
         guard let newest = try await chatTurns(before: chatEnd, limit: 1).first else { return Answer(status: 204) }
-        let reply = try await startOfReply(to: newest.turn.key)
+        let reply = try await startOfReply(of: newest.turn)
         return stream(reply, with: AISDKEncoder(continuesMessage: false), place).markedForAISDK()
     }
 
@@ -36,9 +36,12 @@ extension PublicConversation {
         let place = try routes.events.sockets.openStream(for: call.caller)
         try await decide(request.decisions)
         guard request.earlier.isEmpty else {
-            return stream(try await startOfReply(to: turn(for: request)), with: encoder, place)
+            return stream(try await startOfReply(for: request), with: encoder, place)
         }
         // A run without a user message is that of a page that has just loaded.
+        if request.asksForRetry, let newest = try await chatTurns(before: chatEnd, limit: 1).first {
+            _ = try await retryReply(of: newest.turn)
+        }
         var exchanges = try await exchanges(before: chatEnd, limit: ChatRoutes.defaultTurns)
         guard let last = exchanges.popLast() else {
             var empty = Reply(taskID: "", links: links)
@@ -55,7 +58,9 @@ extension PublicConversation {
         let place = try routes.events.sockets.openStream(for: call.caller)
         defer { withExtendedLifetime(place) {} }
         var end = chatEnd
-        if let before = call.query["before"] { end = UInt64(try await turn(ChatID(before)?.task ?? "").record.number) }
+        if let before = call.query["before"] {
+            end = UInt64(try await replyingTurn(for: turn(ChatID(before)?.task ?? "")).record.number)
+        }
         return try await Problem.offLoop { [end] in
             let messages = try await exchanges(before: end, limit: limit).flatMap(Encoder.messages)
             return .json(JSONValue(members: ["messages": .array(messages)]).written())
@@ -66,6 +71,26 @@ extension PublicConversation {
         // The newest first, so that no queued turn starts.
         for turn in cluster.state.openPublicTurns(of: token).reversed() where turn.isFromToken { try await stop(turn) }
         return Answer(status: 204)
+    }
+
+    private func startOfReply(for request: ChatRequest) async throws(Problem) -> Reply {
+        let named = try await turn(for: request)
+        let replying = try await replyingTurn(for: named)
+        // A client that has the start of the reply before its steering message must not get those IDs again.
+        let isCopy = replying.key != named.key && request.hasEarlierReply(of: replying.key.id)
+        var reply = try await startOfReply(of: replying, named: isCopy ? named.key.id : nil)
+        reply.needsReload = request.steersUnknownReply
+        return reply
+    }
+
+    /// A client follows only its last reply, so it misses the end of an earlier turn and all of a later one.
+    /// - Parameter wasQueued: an earlier public turn was unfinished when the response began.
+    private func needsReload(after reply: Reply, wasQueued: Bool) async -> Bool {
+        guard reply.hasFinished else { return false }
+        if reply.needsReload || wasQueued { return true }
+        // The reply is complete, so a failed read must not end it as an error.
+        guard let newest = try? await chatTurns(before: chatEnd, limit: 1).first else { return false }
+        return newest.turn.key.id != reply.taskID
     }
 
     /// Leaves out the application's turns at the end of the queue, because a client follows only the last reply.
@@ -82,6 +107,7 @@ extension PublicConversation {
     {
         routes.responses.with(Encoder.name).increment()
         let memory = ReaderMemory(for: call, in: context)
+        let wasQueued = cluster.state.openPublicTurns(of: token).dropFirst().contains { $0.taskID == first.taskID }
         var answer = Answer.stream(type: "text/event-stream") { write in
             defer { withExtendedLifetime(place) {} }
             var progress = ReplyProgress()
@@ -108,7 +134,9 @@ extension PublicConversation {
                 try await write(pending.isEmpty ? ServerSentEvent.heartbeat : pending)
                 return true
             }
-            try await write(Self.bytes(of: encoder.end(last ?? interrupted)) + Encoder.trailer)
+            var ending = last ?? interrupted
+            ending.needsReload = await needsReload(after: ending, wasQueued: wasQueued)
+            try await write(Self.bytes(of: encoder.end(ending)) + Encoder.trailer)
         }
         answer.isForListener = true
         return answer

@@ -18,9 +18,12 @@ extension PublicConversation {
             throw .invalid("rating", "must be up or down")
         }
         try cluster.state.require(version: ClusterState.chatsSince, for: "feedback")
-        var rated = try await turn(ChatID(id)?.task ?? "")
-        // The reply to a taken message is that of its taker, and only that turn is a run in the trends.
-        if !rated.record.takenBy.isEmpty { rated = try await turn(rated.record.takenBy) }
+        let named = ChatID(id)
+        var rated = try await turn(named?.task ?? "")
+        // The ID of a part may name an earlier try.
+        if named?.detail.isEmpty == false { rated = try await tries(from: rated).newest }
+        // Of a steering message and the turn that it steers, only that turn is a run in the trends.
+        rated = try await replyingTurn(for: rated)
         let task = try await routes.events.tasks.document(rated.key, cluster.state, isStrong: true)
         guard task.status.isTerminal else { throw Problem(.wrongState, "the reply has not finished") }
         var command = FeedbackGiven(on: task, by: token.sender)

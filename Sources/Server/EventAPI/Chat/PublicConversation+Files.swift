@@ -93,6 +93,8 @@ extension PublicConversation {
     }
 
     private func file(_ id: String) async throws(Problem) -> Attachment {
+        // Without this, a token could read the uploads in an archived conversation of another customer.
+        if !token.spec.customer.isEmpty { _ = try await conversation() }
         guard files.isActive, let file = try await files.file(id, of: destination.owner, tenant: token.tenant) else {
             throw Problem(.notFound, FileAccess.missing(id))
         }
@@ -101,7 +103,7 @@ extension PublicConversation {
 
     private func fileIDs(of turn: Turn) async throws(Problem) -> [String] {
         let inMessage = turn.record.files + FileReference.all(in: try await message(of: turn))
-        return (inMessage + (try await reply(to: turn.key).files)).map(\.id)
+        return (inMessage + (try await reply(of: replyingTurn(for: turn)).files)).map(\.id)
     }
 
     /// A page loads many images at once, so the token's share of memory limits its downloads, not its connections.

@@ -31,27 +31,53 @@ extension PublicConversation {
         return try await respond(with: retry(failed, under: idempotency))
     }
 
-    /// The turn whose reply a chat request gets: that of its message, or the newest retry of it.
-    func turn(for request: ChatRequest) async throws(Problem) -> TaskKey {
-        if let task = request.repliedTask, !request.asksForRetry { return try await turn(task).key }
-        let first: TaskKey
+    /// The turn that a chat request is about: that of its reply or its message, or the newest retry of it.
+    func turn(for request: ChatRequest) async throws(Problem) -> Turn {
+        let first: Turn
         if let task = request.repliedTask {
-            first = try await turn(task).key
+            first = try await turn(task)
+            if !request.asksForRetry {
+                // A client updates only its last reply, so it puts a steering message before that reply.
+                if request.busyPolicy == .steer, !request.earlier.isEmpty {
+                    _ = try await turn(ofNewestMessageIn: request)
+                }
+                return first
+            }
         } else {
             let (key, isNew) = try await turn(ofNewestMessageIn: request)
-            guard !isNew else { return key }
-            first = key
+            first = try await turn(justSent: key)
+            guard !isNew else { return first }
         }
-        var newest = try await turn(first.id)
-        var earlierTries: [String] = []
+        let (earlier, newest) = try await tries(from: first)
+        // A request that names a reply which has a retry already is a repeated one.
+        let isRepeated = request.replacedTask.map(earlier.contains) ?? false
+        return request.asksForRetry && !isRepeated ? try await retryReply(of: newest) : newest
+    }
+
+    /// Returns the new turn, or the same one if it is running or completed.
+    func retryReply(of turn: Turn) async throws(Problem) -> Turn {
+        guard turn.record.canBeRetried else { return turn }
+        // The retry of a stopped steering message repeats the turn and all of its steering messages.
+        let exchange = try await chatTurns(before: UInt64(turn.record.number) + 1, limit: 1).first
+        let stopped = exchange?.turn.key == turn.key ? exchange?.steering.last : nil
+        return try await self.turn(justSent: retry(stopped ?? turn).key)
+    }
+
+    /// The newest retry of a turn, and the IDs of the tries before it.
+    func tries(from first: Turn) async throws(Problem) -> (earlier: [String], newest: Turn) {
+        var newest = first
+        var earlier: [String] = []
         while newest.record.canBeRetried, let next = try await turn(ofMessage: newest.record.retryKey) {
-            earlierTries.append(newest.key.id)
+            earlier.append(newest.key.id)
             newest = try await turn(next.id)
         }
-        // A request that names a reply which has a retry already is a repeated one.
-        let isRepeated = request.replacedTask.map(earlierTries.contains) ?? false
-        guard request.asksForRetry, !isRepeated, newest.record.canBeRetried else { return newest.key }
-        return try await retry(newest).key
+        return (earlier, newest)
+    }
+
+    /// This node may not have applied the turn yet.
+    private func turn(justSent key: TaskKey) async throws(Problem) -> Turn {
+        if cluster.state.task(key) == nil { _ = try await routes.newest() }
+        return try await turn(key.id)
     }
 
     private func retry(
@@ -61,9 +87,7 @@ extension PublicConversation {
             throw Problem(.forbidden, "the turn was not sent with a conversation token")
         }
         try await authorize([.createTasks])
-        guard let found = try await routes.reader.find(name, tenant: token.tenant, in: cluster.state) else {
-            throw notFound
-        }
+        guard let found = try await conversation() else { throw notFound }
         if found.record.turn(ofMessage: failed.record.retryKey) == nil { try requireAllowance() }
         do throws(Problem) {
             let accepted = try await routes.submission.retry(failed.record, of: found, call, under: idempotency)

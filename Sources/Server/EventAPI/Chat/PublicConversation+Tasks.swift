@@ -58,7 +58,8 @@ extension PublicConversation {
                     json.field("sender", element.turn.publicSender)
                     json.field("message", raw: element.message)
                     json.field("files", raw: routes.privacy.redacted(json: element.turn.files.json.written()))
-                    json.field("taken_by", element.turn.takenBy.isEmpty ? nil : element.turn.takenBy)
+                    let isTaken = element.turn.status == .completed && !element.turn.takenBy.isEmpty
+                    json.field("taken_by", isTaken ? element.turn.takenBy : nil)
                     json.field("retries", element.turn.retries.isEmpty ? nil : element.turn.retries)
                     json.field("created_at", WallTime(unsigned: element.turn.createdWall).rfc3339)
                 }
@@ -135,6 +136,7 @@ extension PublicConversation {
             json.field("task_id", key.id)
             json.field("status", outcome.status.name)
             if let taker = outcome.taker { json.field("taken_by", taker) }
+            if outcome.isRejected { json.field("is_rejected", true) }
             json.name("result")
             if let data = outcome.result { json.object { $0.field("data", raw: data) } } else { json.null() }
             json.name("approvals")

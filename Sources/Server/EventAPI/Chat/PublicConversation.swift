@@ -20,6 +20,8 @@ struct PublicConversation: RequestHandler {
     private static let examinedTurns = 1_000
     /// So many turns after a page are searched for its turns' retries and taken messages.
     private static let lookaheadTurns: UInt64 = 32
+    /// The IDs of a retry's parts name an earlier try, up to so many back.
+    private static let examinedTries = 64
     /// A page ends with the turn that reaches this.
     static let pageBytes = 4 << 20
     /// Within this much of a reply, a client that connects late never sees what the agent has taken back.
@@ -54,6 +56,24 @@ struct PublicConversation: RequestHandler {
         guard permissions.allSatisfy(creator.may),
             try await context.objects.decisions(on: requests, for: creator).allSatisfy({ $0 == .allowed })
         else { throw Problem(.forbidden, "the creator of the conversation token is not allowed to do this") }
+        if let resident = cluster.state.conversation(named: name, tenant: token.tenant) {
+            try requireCustomer(of: resident)
+        }
+    }
+
+    /// A conversation can get another label after the token was created.
+    private func requireCustomer(of conversation: ConversationRecord) throws(Problem) {
+        let labels = [token.spec.customer, conversation.customer]
+        guard labels.contains("") || labels[0].utf8.elementsEqual(labels[1].utf8) else {
+            throw Problem(Rejection.conversation(.otherCustomer))
+        }
+    }
+
+    /// Also finds one that is only in PostgreSQL, whose label `authorize` has not seen.
+    func conversation() async throws(Problem) -> FoundConversation? {
+        let found = try await routes.reader.find(name, tenant: token.tenant, in: cluster.state)
+        if let found { try requireCustomer(of: found.record) }
+        return found
     }
 
     var streams: StreamReader {
@@ -69,15 +89,43 @@ struct PublicConversation: RequestHandler {
         guard let key = TaskKey(tenant: token.tenant, id: taskID),
             let (found, turn) = try await routes.reader.turn(of: key, named: name, in: cluster.state), turn.isPublic
         else { throw notFound }
+        try requireCustomer(of: found.record)
         return Turn(key: key, record: turn, state: found.state)
+    }
+
+    /// Nil if its task is deleted.
+    private func existingTurn(_ taskID: String) async throws(Problem) -> Turn? {
+        do throws(Problem) {
+            return try await turn(taskID)
+        } catch {
+            guard error.code == .notFound else { throw error }
+            return nil
+        }
+    }
+
+    /// The turn whose reply a chat shows for a message: the one that the message steers, or else its own.
+    func replyingTurn(for message: Turn) async throws(Problem) -> Turn {
+        guard let id = try await steeredTask(of: message.record) else { return message }
+        return try await existingTurn(id) ?? message
+    }
+
+    /// The turn that a message is offered to, has completed with, or was stopped with.
+    private func steeredTask(of message: TurnRecord) async throws(Problem) -> String? {
+        if message.status == .completed { return message.takenBy.isEmpty ? nil : message.takenBy }
+        guard !message.offeredTo.isEmpty, message.status != .failed,
+            let steered = try await existingTurn(message.offeredTo)?.record
+        else { return nil }
+        // A message keeps `offeredTo` if that turn completes without it.
+        let isStoppedWithIt = message.status == .cancelled && steered.status == .cancelled
+        return steered.status == nil || isStoppedWithIt ? steered.taskID : nil
     }
 
     /// The newest first.
     /// - Parameter isIncluded: is called once for each public turn, in that order.
     func turns(
-        before end: UInt64 = .max, limit: Int, where isIncluded: (Turn) -> Bool = { _ in true }
+        before end: UInt64 = .max, limit: Int, where isIncluded: (Turn) async throws(Problem) -> Bool = { _ in true }
     ) async throws(Problem) -> [Turn] {
-        guard let found = try await routes.reader.find(name, tenant: token.tenant, in: cluster.state) else { return [] }
+        guard let found = try await conversation() else { return [] }
         var turns: [Turn] = []
         var end = end
         var examined = 0
@@ -89,7 +137,7 @@ struct PublicConversation: RequestHandler {
             for record in page where record.isPublic {
                 guard let key = record.task else { continue }
                 let turn = Turn(key: key, record: record, state: found.state)
-                guard isIncluded(turn) else { continue }
+                guard try await isIncluded(turn) else { continue }
                 turns.append(turn)
                 bytes += Int(record.message.length)
             }
@@ -99,20 +147,20 @@ struct PublicConversation: RequestHandler {
         return Array(turns.prefix(limit))
     }
 
-    /// The turns that have a reply in a chat, the newest first, each with the turns whose messages it has taken. A turn
-    /// that has a retry is left out.
-    func chatTurns(before end: UInt64, limit: Int) async throws(Problem) -> [(turn: Turn, taken: [Turn])] {
+    /// The turns that have a reply in a chat, the newest first, each with the turns whose messages steer it. A turn that
+    /// has a retry is left out.
+    func chatTurns(before end: UInt64, limit: Int) async throws(Problem) -> [(turn: Turn, steering: [Turn])] {
         var retried: Set<String> = []
-        var taken: [String: [Turn]] = [:]
+        var steering: [String: [Turn]] = [:]
         let start = end + min(Self.lookaheadTurns, .max - end)
-        let shown = try await turns(before: start, limit: limit) { turn in
+        let shown = try await turns(before: start, limit: limit) { turn throws(Problem) in
             retried.insert(turn.record.retries)
             guard !retried.contains(turn.key.id) else { return false }
-            guard !turn.record.takenBy.isEmpty else { return turn.record.number < end }
-            taken[turn.record.takenBy, default: []].append(turn)
+            guard let steered = try await steeredTask(of: turn.record) else { return turn.record.number < end }
+            steering[steered, default: []].append(turn)
             return false
         }
-        return shown.map { ($0, taken[$0.key.id, default: []].reversed()) }
+        return shown.map { ($0, steering[$0.key.id, default: []].reversed()) }
     }
 
     func message(of turn: Turn) async throws(Problem) -> [UInt8] {
@@ -151,15 +199,17 @@ struct PublicConversation: RequestHandler {
     // MARK: Replies
 
     /// The start of a reply that is about to be streamed. The rest is read as its client takes it.
-    func startOfReply(to key: TaskKey) async throws(Problem) -> Reply {
-        try await reply(to: key, limit: Self.preloadedBytes)
+    func startOfReply(of turn: Turn, named id: String? = nil) async throws(Problem) -> Reply {
+        try await reply(of: turn, named: id, limit: Self.preloadedBytes)
     }
 
     /// A reply that is cut at the limit counts as running.
     /// - Parameter id: the task that the IDs of its parts name, if that is another one.
-    func reply(to key: TaskKey, named id: String? = nil, limit: Int = .max) async throws(Problem) -> Reply {
-        try await Problem.offLoop {
-            var reply = Reply(taskID: id ?? key.id, links: links)
+    func reply(of turn: Turn, named id: String? = nil, limit: Int = .max) async throws(Problem) -> Reply {
+        let key = turn.key
+        let firstTry = try await firstTry(of: turn)
+        return try await Problem.offLoop {
+            var reply = Reply(taskID: key.id, name: id, firstTry: firstTry, links: links)
             while true {
                 let page = try await streams.page(of: key, from: reply.cursor)
                 try await add(page, of: key, to: &reply)
@@ -168,16 +218,24 @@ struct PublicConversation: RequestHandler {
         }
     }
 
+    private func firstTry(of turn: Turn) async throws(Problem) -> String {
+        var first = turn
+        for _ in 0..<Self.examinedTries {
+            guard !first.record.retries.isEmpty, let earlier = try await existingTurn(first.record.retries) else {
+                break
+            }
+            first = earlier
+        }
+        return first.key.id
+    }
+
     func add(_ page: StreamPage, of key: TaskKey, to reply: inout Reply) async throws(Problem) {
         reply.add(page)
         if let status = page.status {
             var outcome = try await outcome(of: key)
             // The task may have been resumed since the page was read.
             outcome.status = status
-            guard let taker = outcome.taker else { return reply.finish(with: outcome) }
-            // The client may have the start of the taker's reply, whose IDs must not be used again.
-            reply = try await self.reply(to: turn(taker).key, named: reply.taskID)
-            return
+            return reply.finish(with: outcome)
         }
         let state = cluster.state
         guard !page.hasMore, let task = state.task(key), state.streamEnd(of: key) <= reply.cursor.offset,
@@ -191,17 +249,17 @@ struct PublicConversation: RequestHandler {
     func exchanges(before end: UInt64 = .max, limit: Int) async throws(Problem) -> [Exchange] {
         var exchanges: [Exchange] = []
         var bytes = 0
-        for (turn, taken) in try await chatTurns(before: end, limit: limit) where bytes < Self.pageBytes {
+        for (turn, steering) in try await chatTurns(before: end, limit: limit) where bytes < Self.pageBytes {
             let reply: Reply
             do throws(Problem) {
-                reply = try await self.reply(to: turn.key)
+                reply = try await self.reply(of: turn)
             } catch {
                 // Its task may have been deleted meanwhile.
                 guard error.code == .notFound else { throw error }
                 continue
             }
             var messages: [Exchange.Message] = []
-            for sent in [turn] + taken { messages.append(try await chatMessage(of: sent)) }
+            for sent in [turn] + steering { messages.append(try await chatMessage(of: sent)) }
             bytes += messages.reduce(reply.byteCount) { $0 + $1.text.utf8.count }
             exchanges.append(Exchange(messages: messages, reply: reply))
         }

@@ -75,6 +75,12 @@ struct Reply: Sendable {
     static let interruption = "The connection ended before the reply. Reconnect to get the rest."
 
     let taskID: String
+    /// The task that the IDs of the message and its parts name.
+    let name: String
+    /// The task that the stable IDs name, so that a retry's parts replace those of the turn that it repeats.
+    private let firstTry: String
+    /// The client needs the messages again, because other turns have changed.
+    var needsReload = false
     private(set) var parts: [Part] = []
     private(set) var status = Status.running
     /// Changes when something is taken back. Otherwise parts are added, the last text grows, tools finish, and named
@@ -96,19 +102,22 @@ struct Reply: Sendable {
     private(set) var files: [FileReference] = []
     private let links: FileLinks
 
-    init(taskID: String, links: FileLinks) {
+    init(taskID: String, name: String? = nil, firstTry: String? = nil, links: FileLinks) {
         self.taskID = taskID
+        self.name = name ?? taskID
+        self.firstTry = name ?? firstTry ?? taskID
         self.links = links
     }
 
     var hasText: Bool { parts.contains(where: \.isText) }
     /// An estimate: the entries, their values, the same values in the parts, and a copy while they are sent.
     var memoryBytes: Int { 3 * byteCount + entries.count * MemoryLayout<StreamEntry>.stride }
+    var hasFinished: Bool { status != .running && status != .waitingApproval }
     var hasRunningTools: Bool { !runningTools.isEmpty }
 
-    func id(ofPart index: Int) -> String { parts[index].stableID ?? id(detail: String(index)) }
-    func id(of approval: PublicApproval) -> String { id(detail: approval.request) }
-    private func id(detail: String) -> String { ChatID(task: taskID, detail: detail).text }
+    func id(ofPart index: Int) -> String { parts[index].stableID ?? ChatID(task: name, detail: String(index)).text }
+    func id(of approval: PublicApproval) -> String { ChatID(task: taskID, detail: approval.request).text }
+    private func stableID(_ detail: String) -> String { ChatID(task: firstTry, detail: detail).text }
 
     mutating func add(_ page: StreamPage) {
         cursor = page.cursor
@@ -169,7 +178,7 @@ struct Reply: Sendable {
             let id = nextID(of: "source")
             parts.append(.source(id: id, source))
         case .data(let data):
-            let partID = data.id.map { id(detail: "data:\(data.name):\($0)") } ?? nextID(of: "data")
+            let partID = data.id.map { stableID("data:\(data.name):\($0)") } ?? nextID(of: "data")
             if let index = dataPlaces[partID] {
                 parts[index] = .namedData(id: partID, data)
                 replacements.append(index)
@@ -184,7 +193,7 @@ struct Reply: Sendable {
     private mutating func nextID(of kind: String) -> String {
         let number = partCounts[kind, default: 0]
         partCounts[kind] = number + 1
-        return id(detail: "\(kind):\(number)")
+        return stableID("\(kind):\(number)")
     }
 
     private mutating func add(value: JSONValue) {
@@ -260,7 +269,7 @@ struct Exchange: Sendable {
         let sender: String
     }
 
-    /// The turn's own message, and then those that it has taken.
+    /// The turn's own message, and then those that steer it.
     let messages: [Message]
     let reply: Reply
 }
@@ -274,6 +283,7 @@ struct ChatID: Sendable {
     let detail: String
 
     var text: String { "\(task):\(detail)" }
+    var isOfReasoning: Bool { detail.hasPrefix("\(Self.reasoning):") }
 }
 
 extension ChatID {
