@@ -25,7 +25,8 @@ package struct BaseAPI: Sendable {
         self.context = context
         self.tasks = tasks
         commands = TaskCommands(
-            context: context, tasks: tasks, submissions: SubmissionGate(limit: limits.pendingSubmissions))
+            context: context, tasks: tasks, conversations: ConversationReader(context, journal: services.journal),
+            submissions: SubmissionGate(limit: limits.pendingSubmissions))
         database = HistoryReader(context: context, history: services.history)
         progress = ProgressBoard(limit: limits.progressTasks)
         sizes = TargetSizes(services.workspace, paths: services.paths)

@@ -78,6 +78,34 @@ def test_a_slack_thread_is_a_conversation_and_gets_its_replies_and_reports(amas,
     assert posted(slack, SECOND_THREAD) == ["Turn 1 b", "Turn 3 exported"]
 
 
+def test_another_customer_in_a_thread_fails_its_firing_and_holds_nothing_back(amas, start, agent):
+    slack = start(Slack)
+    name = amas.connect(slack)["name"]
+    conversation = {"agent": agent, "key": "{{event.thread_ts}}", "value": "{{event.text}}"}
+    rule = {"source": name, "events": ["app_mention"], "conversation": conversation | {"customer": "{{event.user}}"}}
+    amas.api("POST", "/rules", {"name": name, **rule})
+    integration = amas.api("GET", f"/integrations/{name}")
+    for text, user in ("a", "UANN"), ("b", "UBOB"), ("c", "UANN"):
+        mention(slack, text, FIRST_THREAD, user=user).deliver(amas, integration)
+    reply(amas, agent, 2)
+    turns = amas.api("GET", f"/agents/{agent}/conversations/{FIRST_THREAD}/turns")["turns"]
+    assert [turn["message"][-1] for turn in turns] == ["c", "a"]
+    assert "another customer" in json.dumps(amas.api("GET", f"/integrations/{name}/events"))
+
+
+def test_a_task_that_follows_a_customers_turn_is_erased_with_it(amas, agent):
+    label, follower = unique("customer"), f"{agent}_next"
+    amas.api("POST", "/agents", {"name": follower, "queue": follower})
+    task = {"title": "Follow up", "task_type": follower, "description": "{{task.report}}"}
+    rule = {"source": "tasks", "events": ["task.completed"], "filter": {"task.type": agent}, "task": task}
+    amas.api("POST", "/rules", {"name": agent, **rule})
+    amas.api("POST", f"/agents/{agent}/conversations/k/messages", {"value": "hello", "customer": label})
+    reply(amas, agent, 1)
+    (started,) = amas.api("GET", f"/tasks?task_type={follower}&consistency=strong")["tasks"]
+    assert started["execution_metadata"]["customer"] == label
+    assert amas.api("DELETE", f"/customers/{label}")["tasks"] == 2
+
+
 @pytest.mark.three_nodes
 def test_a_jira_issue_is_a_conversation_that_does_not_get_its_own_replies(amas, start, agent):
     def comment(body, **restriction):

@@ -87,6 +87,8 @@ def test_the_ledger_and_the_audit_chain_outlive_an_erasure_without_the_label(clu
     assert [report[name] for name in ("status", "conversations", "tasks")] == ["finished", 1, 1]
     assert cluster.api("GET", f"/usage?customer={label}")["totals"]["calls"] == 1
     assert len(cluster.api("GET", f"/usage/calls?customer={label}")["calls"]) == 1
+    for owner, calls in ("customer_user=operator", 1), ("customer_team=red", 0):
+        assert cluster.api("GET", f"/usage?customer={label}&{owner}")["totals"]["calls"] == calls
     assert keys(cluster, f"agent={queue.name}") == ["other"]
     audited = "SELECT count(*) FROM audit_logs WHERE action = 'customer.erase'"
     eventually(lambda: int(cluster.psql("-Atc", audited)), "the audit record")
@@ -175,3 +177,50 @@ def test_a_redacted_text_is_not_written_back(queue, chat, archive):
     change = {"revision": read["revision"], "state": read["state"] | {"step": 2}}
     assert problem(queue.send("PATCH", chat.path, change)) == (422, "invalid")
     assert queue.send("PATCH", chat.path, change | {"state": {"step": 2}}).json["state"] == {"step": 2}
+
+
+def test_a_state_must_be_an_object(queue, chat):
+    chat.send()
+    chat.complete()
+    change = {"revision": chat.get()["revision"], "state": [1]}
+    assert problem(queue.send("PATCH", chat.path, change)) == (422, "invalid")
+
+
+def test_an_export_has_the_state_that_its_turn_has_read(queue, chat):
+    chat.send()
+    chat.complete(state={"count": 111})
+    failed = chat.send()
+    chat.fail()
+    queue.send("PATCH", chat.path, {"revision": chat.get()["revision"], "state": {"count": 222}}).require_success("set")
+    export = queue.send("GET", f"/tasks/{failed}/export").require_success("export").text
+    assert '"count":111' in export.replace(" ", "")
+
+
+def test_an_erasure_without_an_owner_is_refused_if_only_another_owner_has_the_customer(queue, chat):
+    label = unique("customer")
+    message = {"value": "hello", "customer": label}
+    queue.send("POST", f"{chat.path}/messages?user=ann", message).require_success("send")
+    refused = queue.send("DELETE", f"/customers/{label}")
+    assert (refused.status, "the user ann" in refused.text) == (409, True)
+    erased = queue.send("DELETE", f"/customers/{label}?user=ann", headers={"Prefer": "wait=30"})
+    assert erased.json["conversations"] == 1
+
+
+def test_a_childs_row_lacks_its_conversations_key_and_the_child_still_reports(cluster, queue, chat, archive):
+    key = unique("sealed")
+    conversation = Chat(queue, key)
+    cluster.api("POST", "/agents", {"name": f"{queue.name}_job", "queue": queue.name})
+    conversation.send()
+    turn = conversation.job()
+    task = {"title": "Export", "task_type": f"{queue.name}_job"}
+    queue.work("spawn", turn, name="job", task=task, detached=True)
+    queue.work("complete", turn, result="started")
+    child = conversation.job()
+    queue.work("complete", child, error={"message": "broken", "retry": False})
+    archive(child["task_id"])
+    row = cluster.psql("-Atc", f"SELECT spec FROM tasks WHERE task_id = '{child['task_id']}'")
+    assert queue.name.encode().hex() in row
+    assert key.encode().hex() not in row
+    queue.send("POST", f"/tasks/{child['task_id']}/resume", {}).require_success("resume")
+    queue.work("send", conversation.job(), name="report", message={"value": "exported"})
+    assert conversation.get()["turns"] == 2

@@ -113,6 +113,8 @@ def test_a_failed_conversation_is_found_repaired_and_retried(amas, document, cli
         amas("conversations", "set", name, "broken", "--revision", revision, *words, **options)
         return revision
 
+    change("--history", "-", text="[[1, 2]]")
+    change("--history", "-", text=amas("conversations", "history", name, "broken").stdout, code=2)
     for text, items in ('[1,\n{"a": 2}]', [1, {"a": 2}]), ('{"a":\n3}', [{"a": 3}]), ("[]", []), ('"a"\n\n[4]\n', None):
         outdated = change("--history", "-", text=text)
         printed = amas("conversations", "history", name, "broken").stdout.splitlines()

@@ -78,6 +78,36 @@ struct SteeringTests {
         #expect(try cluster.leaseTurn().taskID == "queued")
     }
 
+    @Test("a taken message that is cancelled is retried only if its taker does not complete", arguments: [true, false])
+    mutating func cancelledMessage(takerCompletes: Bool) throws {
+        try cluster.steer("taken")
+        try cluster.request(.taking(["taken"], by: running))
+        try cluster.cancel("taken")
+        let early = try cluster.request(.submitTask(.retry("early", of: cluster.turn("taken"))))
+        #expect(early.rejection == .conversation(.taken))
+        if takerCompletes {
+            try cluster.commitTurn(running, items: ["reply"])
+        } else {
+            try cluster.report(running, .failed) { $0.finish.outcomeCode = .failed }
+        }
+        let late = try cluster.request(.submitTask(.retry("late", of: cluster.turn("taken"))))
+        #expect(late.rejection == (takerCompletes ? .conversation(.taken) : nil))
+    }
+
+    @Test("a stopped message can follow the retry of its turn, also after that has completed")
+    mutating func stoppedMessage() throws {
+        try cluster.steer("withdrawn")
+        try cluster.cancel("withdrawn")
+        try cluster.steer("stopped")
+        try cluster.cancel("first")
+        #expect(try ["withdrawn", "stopped"].map { try cluster.turn($0).offeredTo } == ["", "first"])
+        try cluster.request(.submitTask(.retry("retry", of: cluster.turn("first"))))
+        try cluster.commitTurn(cluster.leaseTurn(), items: ["reply"])
+        let withdrawn = try cluster.request(.submitTask(.retry("one", of: cluster.turn("withdrawn"))))
+        #expect(withdrawn.rejection == .conversation(.notRetriable))
+        #expect(try cluster.request(.submitTask(.retry("two", of: cluster.turn("stopped")))).rejection == nil)
+    }
+
     @Test("a public message does not steer a private turn")
     mutating func publicMessage() throws {
         try cluster.steer("public", isPublic: true)

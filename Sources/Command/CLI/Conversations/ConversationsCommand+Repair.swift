@@ -54,6 +54,7 @@ extension ConversationsCommand {
         func run() async throws {
             let newState = try state.map(Self.state(in:))
             let newHistory = try history.map(Self.history(in:))
+            if let newHistory { try await refuseAmbiguous(newHistory) }
             // The files' own bytes keep large numbers and the order of members.
             let body = JSONWriter.document { writer in
                 writer.object { writer in
@@ -65,6 +66,15 @@ extension ConversationsCommand {
             let conversation = try await options.client().request(.patch, name.path(), json: body).body
             guard options.output == .table else { return TaskPrinting.printJSON(conversation) }
             Terminal.output("changed \(name.key); its revision is \(TaskPrinting.plain(conversation["revision"]))")
+        }
+
+        /// A history of one array is printed as a line that would be read as a history of that array's elements.
+        private func refuseAmbiguous(_ newHistory: [UInt8]) async throws {
+            let page = try await options.client().request(.get, name.path("/history", query: ["limit=2"])).body
+            guard let items = page["items"]?.arrayValue, items.count == 1, items[0] != [],
+                items[0] == JSONValue.read(newHistory)
+            else { return }
+            throw ValidationError("--history: this array is the history's only item; put it inside another array")
         }
 
         private static func state(in path: String) throws -> [UInt8] {

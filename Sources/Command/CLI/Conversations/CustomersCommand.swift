@@ -33,7 +33,7 @@ struct CustomersCommand: ParsableCommand {
             let path = "/api/v1/customers/\(id.percentEncoded)\(owner)"
             let timeout = Duration.seconds(Self.waitSeconds + options.timeout)
             let wait = HTTPHeader("prefer", "wait=\(Self.waitSeconds)")
-            var erasure = try await client.request(.delete, path, patience: timeout).body
+            var erasure = try await client.request(.delete, path, headers: [wait], patience: timeout).body
             while erasure["status"] == "erasing" {
                 erasure = try await client.request(.get, path, headers: [wait], patience: timeout).body
             }
@@ -41,7 +41,9 @@ struct CustomersCommand: ParsableCommand {
             let columns = ["conversations", "tasks", "files", "tokens"]
             Terminal.output(
                 Terminal.table([columns.map { $0.uppercased() }, columns.map { TaskPrinting.plain(erasure[$0]) }]))
-            Terminal.error("erased the customer \(id)")
+            let hasFound = columns.contains { erasure[$0]?.numberValue != 0 }
+            Terminal.error(
+                hasFound ? "erased the customer \(id)" : "found nothing of the customer \(id) under this owner")
         }
     }
 }

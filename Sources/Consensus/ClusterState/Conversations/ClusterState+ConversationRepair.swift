@@ -4,9 +4,12 @@ import SwiftProtobuf
 extension ClusterState {
     /// Why a turn cannot be retried; nil if it can.
     public func refusal(ofRetrying turn: TurnRecord, in conversation: ConversationRecord) -> ConversationRefusal? {
-        guard turn.status == .failed || turn.status == .cancelled, turn.number > conversation.lastCommittedTurn else {
-            return .notRetriable
-        }
+        guard turn.status == .failed || turn.status == .cancelled else { return .notRetriable }
+        // A stopped steering message follows the retry of its turn, which may be quick.
+        let lastCommitted = self.turn(conversation.lastCommittedTurn, of: conversation)
+        let followsRetry = !turn.offeredTo.isEmpty && Bytes.equal(turn.offeredTo, lastCommitted?.retries ?? "")
+        guard turn.number > conversation.lastCommittedTurn || followsRetry else { return .notRetriable }
+        guard turn.takenBy.isEmpty else { return .taken }
         return turn.isOutcomeUnknown ? .unknownOutcome : nil
     }
 

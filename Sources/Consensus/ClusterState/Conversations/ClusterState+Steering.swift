@@ -43,22 +43,32 @@ extension ClusterState {
         }
     }
 
-    /// Makes the messages of a turn that has ended without a commit ordinary turns.
-    mutating func releaseMessages(of key: TaskKey, in conversation: inout ConversationRecord) {
-        for var message in steeringTurns(of: key) {
-            message.offeredTo = ""
+    /// Makes the messages of a turn that has ended without a commit ordinary turns. Those that have ended meanwhile can
+    /// be retried from now on. The state still has them, because it keeps all turns after an open one.
+    mutating func releaseMessages(of taker: TurnRecord, in conversation: inout ConversationRecord) {
+        guard supportsChats else { return }
+        let messages = residentTurns(of: conversation, from: UInt64(taker.number) + 1).filter {
+            Bytes.equal($0.offeredTo, taker.taskID) || Bytes.equal($0.takenBy, taker.taskID)
+        }
+        for var message in messages {
+            if message.status == nil { message.offeredTo = "" }
             message.takenBy = ""
             putTurn(message, of: &conversation)
         }
     }
 
-    /// A user who stops a turn does not want the messages that were meant for it to run.
+    /// A user who stops a turn does not want the messages that were meant for it to run. They keep the name of that
+    /// turn, so that its retry sends them again.
     mutating func cancelMessages(of key: TaskKey, by actor: String) {
         for task in steeringTurns(of: key).compactMap(\.task) {
             guard var record = tables.tasks[task] else { continue }
             record.cancelledBy = actor
             record.cancelReason = "the turn that it was to steer was cancelled"
             cancel(&record, at: task)
+            guard case (var conversation, var message)? = turn(of: task) else { continue }
+            message.offeredTo = key.id
+            putTurn(message, of: &conversation)
+            putConversation(conversation)
         }
     }
 }

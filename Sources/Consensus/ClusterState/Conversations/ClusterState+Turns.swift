@@ -29,7 +29,9 @@ extension ClusterState {
                 return .conversation(.stateLost)
             }
         }
-        if let rejection = retryRejection(of: request) ?? customerRejection(ofTurn: spec, in: request.name) {
+        if let rejection = retryRejection(of: request)
+            ?? customerRejection(ofTurn: spec, in: request.name, entry.tenant)
+        {
             return rejection
         }
         return hasConversationRoom(for: request) ? nil : .conversation(.full)
@@ -139,6 +141,7 @@ extension ClusterState {
             turn.number >= conversation.lastStartedTurn, turn.number > conversation.lastCommittedTurn,
             conversation.queuedTurns.allSatisfy({ $0 > turn.number })
         else { return .conversation(.superseded) }
+        guard turn.takenBy.isEmpty else { return .conversation(.taken) }
         if awaitsLoad(conversation) { return .conversation(.notLoaded) }
         return isLost(conversation) ? .conversation(.stateLost) : nil
     }
@@ -147,7 +150,6 @@ extension ClusterState {
         guard case (var conversation, var turn)? = self.turn(of: key) else { return }
         turn.statusCode = .unspecified
         turn.endedWall = 0
-        turn.offeredTo = ""
         putTurn(turn, of: &conversation)
         conversation.runningTurn = turn.number
         conversation.lastStartedTurn = turn.number
@@ -200,14 +202,14 @@ extension ClusterState {
         if status == .completed, !hasCommitted, awaitsLoad(conversation) {
             conversation.lostRevision = currentRevision.rawValue
         }
-        if status != .completed { turn.takenBy = "" }
+        turn.offeredTo = ""
         if hasCommitted { turn.isOutcomeUnknown = false }
         if supportsChats, status == .failed || number == conversation.runningTurn {
             conversation.endsWithFailure = status == .failed
         }
         if number == conversation.runningTurn {
             conversation.runningTurn = 0
-            if !hasCommitted { releaseMessages(of: key, in: &conversation) }
+            if !hasCommitted { releaseMessages(of: turn, in: &conversation) }
             // A task that is still being restored has fewer checkpoints than the copy from its earlier failure.
             if !hasCommitted, !record.hasRestore, !conversation.hasErasure {
                 copyCheckpoints(of: key, to: &turn)

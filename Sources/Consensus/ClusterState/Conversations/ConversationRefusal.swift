@@ -24,6 +24,8 @@ public enum ConversationRefusal: UInt64, Sendable {
     case unknownOutcome = 34
     /// An owner's change has an old revision, or meets an unfinished turn.
     case changed = 35
+    /// A steering message has ended by itself, but a running or completed turn has it.
+    case taken = 36
 
     public var explanation: String {
         switch self {
@@ -47,13 +49,15 @@ public enum ConversationRefusal: UInt64, Sendable {
                 + "state with amas conversations accept-loss, or delete it"
         case .notLoaded: "the conversation is waiting to be loaded from PostgreSQL"
         case .otherCustomer:
-            "the conversation has another customer; it keeps its first one, and only a shared conversation has none"
+            "the conversation has another customer or none; it keeps its first one, and an agent reaches one without a "
+                + "customer only as shared"
         case .customerErasing: "the customer is being erased; send the request again when that has finished"
         case .tokenCannotSteer: "the conversation token was created without steer"
         case .notRetriable: "only a failed or cancelled turn can be retried, and only until a later turn has completed"
         case .unknownOutcome:
-            "the turn may have had an effect that must not repeat; settle its outcome with amas task resume, or send a "
-                + "new message"
+            "the turn may have had an effect that must not repeat; check that and send a new message, or, if it is the "
+                + "newest turn and has failed, settle the outcome with amas task resume"
+        case .taken: "another turn has taken this message, so it would be handled twice"
         case .changed: "the conversation has changed since that revision, or has an unfinished turn; read it again"
         }
     }

@@ -2,14 +2,23 @@ import SwiftProtobuf
 
 /// A conversation keeps its first customer, and its turns inherit it.
 extension ClusterState {
+    /// Why apply would reject this submission because of its customer.
+    public func customerRefusal(of command: SubmitTask, tenant: String) -> ConversationRefusal? {
+        if command.spec.hasCustomer, isErasing(command.spec.customer, tenant: tenant) { return .customerErasing }
+        guard command.hasTurn,
+            case .conversation(let refusal) = customerRejection(ofTurn: command.spec, in: command.turn.name, tenant)
+        else { return nil }
+        return refusal
+    }
+
     /// A placeholder does not know its customer yet, so its load checks the turns.
-    func customerRejection(ofTurn spec: TaskSpec, in name: ConversationName) -> Rejection? {
+    func customerRejection(ofTurn spec: TaskSpec, in name: ConversationName, _ tenant: String) -> Rejection? {
         guard !spec.hasCustomer || spec.customer.hasOwner(of: Customer("", of: name)) else {
             return .invalid(field: "customer")
         }
-        guard let known = conversation(named: name, tenant: entry.tenant), !known.isPlaceholder else { return nil }
+        guard let known = conversation(named: name, tenant: tenant), !known.isPlaceholder else { return nil }
         guard spec.fits(customer: known.customer) else { return .conversation(.otherCustomer) }
-        let isErased = known.ownedCustomer.map { isErasing($0, tenant: entry.tenant) } ?? false
+        let isErased = known.ownedCustomer.map { isErasing($0, tenant: tenant) } ?? false
         return isErased ? .conversation(.customerErasing) : nil
     }
 

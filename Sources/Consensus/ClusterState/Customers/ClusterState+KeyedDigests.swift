@@ -24,6 +24,12 @@ extension ClusterState {
         keyedDigest(of: Customer(label, user: "", team: ""), tenant: tenant)
     }
 
+    /// It starts with the digest of the label, so that the ledger can be searched with and without the owner.
+    public func ledgerDigest(of customer: Customer, tenant: String) -> String? {
+        guard let label = keyedDigest(ofLabel: customer.label, tenant: tenant) else { return nil }
+        return keyedDigest(of: customer, tenant: tenant).map { label + $0 }
+    }
+
     func keyedDigest(of customer: Customer, tenant: String) -> String? {
         keyedDigest(of: customer.bytes(tenant: tenant))
     }

@@ -23,8 +23,9 @@ extension Customer {
         SHA256.hash(Customer(label, user: "", team: "").bytes(tenant: tenant)).bytes
     }
 
+    /// HTTP clients remove the segments `.` and `..` from a path, so they could not erase such a customer.
     public static func isValid(label: String) -> Bool {
-        (1...labelBytes).contains(label.utf8.count)
+        (1...labelBytes).contains(label.utf8.count) && label != "." && label != ".."
             && !label.unicodeScalars.contains { $0.value < 0x20 || (0x7F...0x9F).contains($0.value) }
     }
 

@@ -288,6 +288,10 @@ extension Automation {
         } else {
             throw .conflict("no unfinished task has the message's task_id or concurrency_key")
         }
+        // A rejected transaction is retried, which would hold back the later events of this conversation for ever.
+        for task in transaction.command.tasks {
+            if let refusal = state.customerRefusal(of: task, tenant: tenant) { throw .conflict(refusal.explanation) }
+        }
         if let receipt {
             transaction.put(
                 DocumentRecord(firing.taskID, tags: [shareTag(of: rule.holder)]), in: .receipt, receipt, if: .absent,

@@ -37,7 +37,7 @@ package enum TaskEvents {
     private static let exampleTask: JSONValue = [
         "id": "task_01example", "title": "Scan", "type": "security_scan", "status": "completed",
         "summary": "1 finding.", "target": "git+https://example.com/org/repo.git#main", "created_by": "operator",
-        "team": "",
+        "team": "", "customer": "", "customer_team": "",
         "quality_score": 0.9, "error": "", "step": "", "request": "",
         "url": "https://amas.example.com/ui/tasks/task_01example",
         "rule": "", "schedule": "", "findings": [exampleFinding], "finding_count": 1, "max_severity": "high",
@@ -115,7 +115,8 @@ package enum TaskEvents {
         return [
             "task": fields.mappingStrings(Automation.redacted).appending([
                 "team": .string(task.team), "findings": .array(findings.map(json)),
-                "request": .string(request ?? ""),
+                "request": .string(request ?? ""), "customer": .string(task.execution.customer?.label ?? ""),
+                "customer_team": .string(task.execution.customer?.team ?? ""),
             ]),
             "origin": source["origin"] ?? [:],
         ]

@@ -8,7 +8,7 @@ import SwiftProtobuf
 /// The task of a rule or schedule. Text from outside may fill it in, but not choose what it runs or reads.
 struct TaskTemplate {
     private static let templated: [String] = [
-        "title", "description", "target", "parameters", "plan", "baseline_task_id", "concurrency_key",
+        "title", "description", "target", "parameters", "plan", "baseline_task_id", "concurrency_key", "customer",
     ]
     /// Connectors build these from the configured repositories, and a task's own target has been checked before.
     private static let trustedTargets: [String] = [
@@ -54,7 +54,15 @@ struct TaskTemplate {
         return text.hasPrefix("git+") && text[..<first.lowerBound].contains("#")
     }
 
+    /// A task that follows a customer's task may have its data, so by default it gets the same label.
     func rendered(with context: JSONValue) -> JSONValue {
+        let fields = renderedFields(with: context)
+        let customer = fields["customer"] ?? context["task"]?["customer"] ?? ""
+        let others = fields.members.filter { $0.name != "customer" }
+        return JSONValue(pairs: customer == "" ? others : others + [("customer", customer)])
+    }
+
+    private func renderedFields(with context: JSONValue) -> JSONValue {
         JSONValue(
             pairs: template.members.map { name, value in
                 guard name != "plan" else { return (name, value) }
@@ -86,6 +94,11 @@ struct TaskTemplate {
             own.callbackURL, own.callbackSecret
         )
         submission.spec.automation.performsActions = own.performsActions
+        // As for a rule's conversations, the rule's team owns the customer, unless the event is that of a user's customer.
+        let followsUsersCustomer = context["task"].map { $0["customer"] != "" && $0["customer_team"] == "" } ?? false
+        if submission.spec.hasCustomer, !submission.spec.team.isEmpty, !followsUsersCustomer {
+            submission.spec.customer = Customer(submission.spec.customer.label, user: "", team: submission.spec.team)
+        }
         return submission
     }
 

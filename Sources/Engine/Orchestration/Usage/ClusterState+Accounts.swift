@@ -56,7 +56,7 @@ extension ClusterState {
             taskID: key.id, agent: spec.steps[Int(ordinal)].agent,
             workerKeyID: current(lease.grant.apiKey), version: lease.version.isEmpty ? nil : lease.version,
             conversationID: key.conversationID(incarnation: incarnation(ofTask: key, spec)))
-        if spec.hasCustomer { step.customer = keyedDigest(ofLabel: spec.customer.label, tenant: key.tenant) }
+        if spec.hasCustomer { step.customer = ledgerDigest(of: spec.customer, tenant: key.tenant) }
         account.attribution = attribution(
             tenant: key.tenant, keyID: account.keyID, teams: teams, requestedTeam: chargesTaskTeam ? spec.team : nil,
             tags: tags, step: step)

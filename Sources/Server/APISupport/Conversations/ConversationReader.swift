@@ -63,6 +63,20 @@ package struct ConversationReader: RequestHandler {
         return try await find(name, tenant: tenant, in: state) != nil
     }
 
+    /// A task's spec from PostgreSQL, with the key of the conversation that it descends from, unless that is deleted.
+    package func restoringKey(in stored: TaskSpec, of state: ClusterState) async throws(Problem) -> TaskSpec {
+        guard let digest = stored.digestOfConversation else { return stored }
+        var name = state.nameOfConversation(incarnation: stored.lineage.conversation.incarnation)
+        if name == nil, state.conversationArchive.epoch != 0 {
+            let copy = try await query(in: state) { try await $0.archived(digest, in: state) }
+            name = copy.flatMap { $0.hasHead ? $0.head.name : nil }
+        }
+        guard let name, ConversationDigest(name, tenant: Cluster.defaultTenant) == digest else { return stored }
+        var spec = stored
+        spec.lineage.conversation.key = name.key
+        return spec
+    }
+
     // MARK: Turns
 
     /// The newest first, without those whose tasks are deleted. A page may be short; only an empty one is the end.

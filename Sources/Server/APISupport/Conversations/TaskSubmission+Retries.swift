@@ -29,10 +29,72 @@ struct TurnOrigin: Sendable {
 extension TaskSubmission {
     /// Sends a failed or cancelled turn's message again. A turn has one retry, which a repeated call returns.
     /// The route has checked that the caller may use the conversation.
+    ///
+    /// A turn and the steering messages that were stopped with it are retried together, whichever of them is named.
     package func retry(
-        _ turn: TurnRecord, of found: FoundConversation, _ call: Call, under idempotency: IdempotencyKey? = nil
+        _ named: TurnRecord, of found: FoundConversation, _ call: Call, under idempotency: IdempotencyKey? = nil
     ) async throws(Problem) -> TaskCommands.Accepted {
         try cluster.state.require(version: ClusterState.chatsSince, for: "a retry")
+        let turn = try await stoppedTurn(steeredBy: named, in: found) ?? named
+        let accepted = try await resend(turn, of: found, call, under: idempotency)
+        try await resendMessages(stoppedWith: turn, of: found, call)
+        return accepted
+    }
+
+    /// The result of a request that has been accepted before, and whose node may have died in the middle of it.
+    package func repeatedRetry(under idempotency: IdempotencyKey, in name: ConversationName, _ call: Call)
+        async throws(Problem) -> TaskCommands.Accepted
+    {
+        let conflict = Problem(Rejection.idempotencyConflict)
+        let first = try commands.firstOutcome(under: idempotency, call, despite: conflict)
+        let reader = fileAccess.conversations
+        guard let (found, retry) = try await reader.turn(of: first.key, named: name, in: cluster.state),
+            let key = TaskKey(tenant: call.tenant, id: retry.retries),
+            let turn = try await reader.turn(of: key, named: name, in: found.state)?.turn
+        else { return first }
+        try await resendMessages(stoppedWith: turn, of: found, call)
+        return first
+    }
+
+    private func resendMessages(stoppedWith turn: TurnRecord, of found: FoundConversation, _ call: Call)
+        async throws(Problem)
+    {
+        let token = call.caller.conversationToken
+        let maySteer = token.map { cluster.state.conversationToken($0)?.spec.maySteer == true } ?? true
+        // A token must not send the application's message.
+        for message in try await stoppedMessages(of: turn, in: found) where message.isFromToken || token == nil {
+            _ = try await resend(message, of: found, call, steering: maySteer)
+        }
+    }
+
+    private func stoppedTurn(steeredBy message: TurnRecord, in found: FoundConversation) async throws(Problem)
+        -> TurnRecord?
+    {
+        guard message.status == .cancelled, let key = TaskKey(tenant: message.tenant, id: message.offeredTo),
+            let turn = try await fileAccess.conversations.turn(of: key, named: found.record.name, in: found.state)?.turn
+        else { return nil }
+        return turn.status == .completed ? nil : turn
+    }
+
+    /// The oldest first.
+    private func stoppedMessages(of turn: TurnRecord, in found: FoundConversation) async throws(Problem) -> [TurnRecord]
+    {
+        let first = UInt64(turn.number) + 1
+        var end = first + UInt64(ConversationLimits.openTurns)
+        var messages: [TurnRecord] = []
+        while true {
+            let page = try await fileAccess.conversations.turns(
+                of: found, from: first, before: end, limit: ConversationLimits.openTurns)
+            guard let oldest = page.last else { return messages.reversed() }
+            messages += page.filter { $0.status == .cancelled && $0.offeredTo == turn.taskID }
+            end = UInt64(oldest.number)
+        }
+    }
+
+    private func resend(
+        _ turn: TurnRecord, of found: FoundConversation, _ call: Call, under idempotency: IdempotencyKey? = nil,
+        steering: Bool = false
+    ) async throws(Problem) -> TaskCommands.Accepted {
         if let earlier = try await existingRetry(of: turn, in: found) { return earlier }
         do throws(Problem) {
             if let refusal = found.state.refusal(ofRetrying: turn, in: found.record) {
@@ -40,7 +102,7 @@ extension TaskSubmission {
             }
             let spec = try await spec(of: turn, in: found.state)
             var message = call
-            message.body = try await Self.body(repeating: turn, spec, in: found.state)
+            message.body = try await Self.body(repeating: turn, spec, steering: steering, in: found.state)
             let origin = TurnOrigin(messageKey: turn.retryKey, retried: (turn, spec))
             return try await submit(message, under: idempotency, to: found.record.name, from: origin)
         } catch {
@@ -62,8 +124,7 @@ extension TaskSubmission {
         var idempotency = try self.idempotency(call)
         idempotency?.route = "POST retry \(name.digest)"
         if let idempotency, found.state.knows(idempotency, tenant: call.tenant) {
-            let first = try commands.firstOutcome(
-                under: idempotency, call, despite: Problem(Rejection.idempotencyConflict))
+            let first = try await repeatedRetry(under: idempotency, in: name, call)
             return try await respond(to: call, with: first, waiting: wait)
         }
         let reader = fileAccess.conversations
@@ -97,14 +158,14 @@ extension TaskSubmission {
     }
 
     /// The retry passes the checks of a new message, so its caller cannot use what only the first sender may.
-    private static func body(repeating turn: TurnRecord, _ spec: TaskSpec, in state: ClusterState) async throws(Problem)
-        -> [UInt8]
+    private static func body(repeating turn: TurnRecord, _ spec: TaskSpec, steering: Bool, in state: ClusterState)
+        async throws(Problem) -> [UInt8]
     {
         let value = try await state.bytes(of: turn.message)
         let parameters = try await state.bytes(of: spec.parameters)
         let texts = [
             ("title", spec.title), ("description", spec.description_p), ("target", spec.target),
-            ("secret", spec.secret),
+            ("secret", spec.secret), ("if_busy", steering ? "steer" : ""),
             ("callback_url", spec.automation.callbackURL), ("callback_secret", spec.automation.callbackSecret),
             ("concurrency_key", spec.concurrencyKey), ("on_budget", spec.asksForBudget ? "approval" : ""),
             ("on_deadline", spec.cancelsAtDeadline ? "cancel" : ""),

@@ -8,7 +8,8 @@ import RaftServer
 import SwiftProtobuf
 
 extension Customer {
-    package static let expectation = "must be 1 to \(labelBytes) bytes long, without control characters"
+    package static let expectation =
+        "must be 1 to \(labelBytes) bytes long, without control characters, and not . or .."
 }
 
 extension Schemas {
@@ -17,6 +18,10 @@ extension Schemas {
 
 extension QueryParameter {
     package static let customerFilter = QueryParameter("customer", "Only those of this customer.", Schemas.customer)
+    package static let customerOwner = [
+        QueryParameter("customer_user", "With `customer`: only this user's customer.", Schemas.string),
+        QueryParameter("customer_team", "With `customer`: only this team's customer.", Schemas.string),
+    ]
     package static let customerOfFile = QueryParameter(
         "customer", "The customer whose erasure deletes it.", Schemas.customer)
     package static let teamOfCustomer = QueryParameter(
@@ -37,6 +42,16 @@ extension Call {
         guard let label = query["customer"] else { return nil }
         guard Customer.isValid(label: label) else { throw .badRequest("customer", Customer.expectation) }
         return label
+    }
+
+    /// The label with the owner in `customer_user` or `customer_team`; nil without either.
+    package func customer(_ label: String) throws(Problem) -> Customer? {
+        let user = query["customer_user"]
+        let team = query["customer_team"]
+        guard user == nil || team == nil else {
+            throw .badRequest("customer_team", "use either customer_team or customer_user, not both")
+        }
+        return (user ?? team) == nil ? nil : Customer(label, user: user ?? "", team: team ?? "")
     }
 }
 

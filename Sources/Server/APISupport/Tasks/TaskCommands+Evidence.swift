@@ -27,7 +27,7 @@ extension TaskCommands {
             guard read < limits.evidenceReads else { break }
             if rejection == .stale { try? await Task.sleep(for: .milliseconds(limits.evidencePauseMilliseconds)) }
             let ids = command.absentIDs(in: state, tenant: call.caller.tenant)
-            let found: [StoredEvidence]
+            var found: [StoredEvidence]
             do throws(StorageError) {
                 found = try await store.evidence(
                     on: ids, tenant: call.caller.tenant, archiveOf: command.subjectID, of: identity)
@@ -42,6 +42,10 @@ extension TaskCommands {
             }
             // Nothing that was needed is there, and what the log said of the rest stands.
             if found.isEmpty, rejection != .stale { throw refusal(rejection) }
+            for (index, stored) in found.enumerated() {
+                guard let spec = stored.archive?.spec else { continue }
+                found[index].archive?.spec = try await conversations.restoringKey(in: spec, of: state)
+            }
             command.take(found, about: ids)
         }
         throw Problem(.storeUnavailable, "PostgreSQL has not caught up with the tasks evicted from the live state")

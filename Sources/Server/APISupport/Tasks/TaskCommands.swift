@@ -10,6 +10,7 @@ import Telemetry
 package struct TaskCommands: RequestHandler {
     package let context: APIContext
     package let tasks: TaskReader
+    let conversations: ConversationReader
     let submissions: SubmissionGate
 
     package func execute(_ call: Call, onlyDeadLetter: Bool) async throws(Problem) -> Answer {

@@ -23,8 +23,7 @@ extension PublicConversation {
         // Apart from the owner's keys, whose turns may be private.
         idempotency?.route = "POST public retry \(name.digest)"
         if let idempotency, cluster.state.knows(idempotency, tenant: token.tenant) {
-            let conflict = Problem(Rejection.idempotencyConflict)
-            return try await respond(with: routes.commands.firstOutcome(under: idempotency, call, despite: conflict))
+            return try await respond(with: routes.submission.repeatedRetry(under: idempotency, in: name, call))
         }
         let failed: Turn? = if let named { try await turn(named) } else { try await turns(limit: 1).first }
         guard let failed else { throw Problem(.notFound, "the conversation has no public turn") }

@@ -30,7 +30,7 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
             QueryParameter("to", "Only calls that ended before this time.", Schemas.time),
         ]
         let filters =
-            range + [.customerFilter]
+            range + [.customerFilter] + QueryParameter.customerOwner
             + UsageAttribute.allCases.map {
                 QueryParameter($0.rawValue, "Only calls with this \($0.rawValue).", Schemas.filled)
             }
@@ -200,7 +200,12 @@ package struct UsageRoutes: RouteGroup, RequestHandler {
         }
         if let label = try call.customerLabel() {
             try await requireCustomers()
-            query.customer = cluster.state.keyedDigest(ofLabel: label, tenant: call.tenant) ?? ""
+            let state = cluster.state
+            let owned = try call.customer(label).flatMap { state.ledgerDigest(of: $0, tenant: call.tenant) }
+            guard let digest = owned ?? state.keyedDigest(ofLabel: label, tenant: call.tenant) else {
+                throw Problem(.notReady, "this node has not applied the key for customers yet")
+            }
+            query.customer = digest
         }
         if !call.caller.seesAllUsage { query.scope = TeamScope(user: call.caller.name, teams: call.caller.teams) }
         query.hiddenUsers = try await database.hiddenCreators(call)

@@ -54,7 +54,7 @@ struct JournalFeature: NodeFeature {
                 files: node.files),
             ResumeRoute(api.context, commands: api.commands, journal: journal),
             ConversationRoutes(api.context, submission: api.submission, journal: journal),
-            CustomerRoutes(api.context, submission: api.submission),
+            CustomerRoutes(api.context, submission: api.submission, journal: journal),
         ]
         let restorer = journal.store.map {
             CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)

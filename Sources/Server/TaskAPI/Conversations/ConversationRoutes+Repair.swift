@@ -22,10 +22,14 @@ extension ConversationRoutes {
         guard let revision = body["revision"]?.stringValue.flatMap({ UInt64($0) }) else {
             throw .invalid("revision", "must be the revision that GET has returned for the conversation, as a string")
         }
+        if let state = body["state"], call.body[state.range.lowerBound] != UInt8(ascii: "{") {
+            throw .invalid("state", "must be an object, not \(state.typeName)")
+        }
         var command = ConversationChanged()
         command.observedRevision = revision
         command.change = try ConversationChange(
-            state: body["state"], items: body["history"], named: "history", in: call.body)
+            state: body["state"], items: body["history"], named: "history", in: call.body,
+            remedy: "; keep only the newest items")
         command.change.replacesHistory = body["history"] != nil
         guard command.change.hasState || command.change.replacesHistory else {
             throw .invalid("state", "give state, history or both")

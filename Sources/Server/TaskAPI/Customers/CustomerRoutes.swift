@@ -4,14 +4,16 @@ import Access
 import ClusterState
 import HTTPTypes
 import JSON
-import Orchestration
+package import Orchestration
 import RaftServer
+import Storage
 import SwiftProtobuf
 import Telemetry
 
 /// Starts the erasure of a customer, and reports it.
 package struct CustomerRoutes: RouteGroup, RequestHandler {
-    private static let defaultWaitSeconds: UInt64 = 20
+    /// The load balancer gives a request without `Prefer: wait` six seconds.
+    private static let defaultWaitSeconds: UInt64 = 4
     private static let poll = Duration.milliseconds(50)
 
     private static let shape = ResponseShape<CustomerErasure>([
@@ -27,10 +29,12 @@ package struct CustomerRoutes: RouteGroup, RequestHandler {
 
     package let context: APIContext
     private let submission: TaskSubmission
+    private let reader: ConversationReader
 
-    package init(_ context: APIContext, submission: TaskSubmission) {
+    package init(_ context: APIContext, submission: TaskSubmission, journal: JournalRecorder) {
         self.context = context
         self.submission = submission
+        reader = ConversationReader(context, journal: journal)
     }
 
     package var schemas: [NamedSchema] { [("CustomerErasure", Self.shape.schema)] }
@@ -54,6 +58,7 @@ package struct CustomerRoutes: RouteGroup, RequestHandler {
                 responses: [
                     .init(200, "The erasure has finished.", schema: "CustomerErasure"),
                     .init(202, "The erasure goes on; follow it with GET.", schema: "CustomerErasure"),
+                    .init(409, "It names no owner, and only another owner has this customer.", schema: "Problem"),
                 ], handler: erase),
             Route(
                 method: .get, path: path, access: .needs(.deleteTasks), traits: traits,
@@ -70,6 +75,7 @@ package struct CustomerRoutes: RouteGroup, RequestHandler {
         command.customer = try await authorizedCustomer(call)
         command.requestedBy = call.caller.name
         try await requireCustomers()
+        try await refuseLikelyWrongOwner(of: command.customer, call)
         let outcome: Outcome
         do throws(RequestError) {
             outcome = try await propose(.customerErasureStarted(command), for: call)
@@ -79,6 +85,34 @@ package struct CustomerRoutes: RouteGroup, RequestHandler {
         if case .rejected(let rejection) = outcome { throw refusal(rejection) }
         let erasure = try await erasure(of: command.customer, waiting: seconds, call)
         return .json(status: erasure.finishedWall == 0 ? 202 : 200) { Self.shape.writeFields(of: erasure, to: &$0) }
+    }
+
+    /// The lists show a label under all owners. An erasure that took the wrong one by default would report success.
+    private func refuseLikelyWrongOwner(of customer: Customer, _ call: Call) async throws(Problem) {
+        guard call.query["team"] == nil, call.query["user"] == nil, call.caller.reachesAllTasks,
+            call.caller.may(.readTasks)
+        else { return }
+        let state = try await newest()
+        guard state.erasure(of: customer, tenant: call.tenant) == nil else { return }
+        var visible = ConversationFilter(tenant: call.tenant)
+        visible.customer = customer.label
+        visible.owners = call.caller.scope
+        var own = visible
+        own.owner = customer.ownership
+        guard try await firstConversation(own, in: state) == nil,
+            let other = try await firstConversation(visible, in: state)
+        else { return }
+        let owner = other.team.isEmpty ? "the user \(other.user)" : "the team \(other.team)"
+        throw Problem(
+            .wrongState, "you have no conversation of this customer, but \(owner) has; name the owner with team or user"
+        )
+    }
+
+    private func firstConversation(_ filter: ConversationFilter, in state: ClusterState) async throws(Problem)
+        -> ConversationName?
+    {
+        let page = try await Problem.offLoop { try await reader.list(filter, from: nil, limit: 1, in: state) }
+        return page.conversations.first?.record.name
     }
 
     private func read(_ call: Call) async throws(Problem) -> Answer {

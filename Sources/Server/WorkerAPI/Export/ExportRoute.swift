@@ -51,18 +51,19 @@ package struct ExportRoute: RouteGroup, RequestHandler {
         return .stream(type: "application/json") { write in try await export.write(to: write) }
     }
 
-    /// What the turn has read: the conversation as it is, or else the copy from the turn's failure.
+    /// What the turn has read: the copy from its failure, or else the conversation as it is.
     private func start(ofTurn key: TaskKey, in state: ClusterState) async throws -> TurnRecording {
         guard let (found, turn) = try await work.conversations.turn(of: key, in: cluster.state) else {
             throw Problem(.wrongState, "the conversation of this turn was deleted")
         }
-        if turn.number > found.record.lastCommittedTurn {
+        let copies = state.checkpoints(of: key, step: 0).filter { $0.name.hasPrefix(RecordedStep.turnPrefix) }
+        guard turn.status != nil, let copy = copies.last(where: \.record.isModelResponse) else {
+            guard turn.number > found.record.lastCommittedTurn else {
+                throw Problem(
+                    .wrongState, "no worker has reported the failure of this turn, and a later one has committed")
+            }
             let current = WorkRoutes.LeasedTurn(conversation: found.record, turn: turn, state: found.state)
             return try await work.newRecording(of: current, ConversationChange())
-        }
-        let copies = state.checkpoints(of: key, step: 0).filter { $0.name.hasPrefix(RecordedStep.turnPrefix) }
-        guard let copy = copies.last(where: \.record.isModelResponse) else {
-            throw Problem(.wrongState, "no worker has reported the failure of this turn, and a later one has committed")
         }
         let bytes = try await state.content(of: copy.record, in: key, reading: work.values)
         let recording = try TurnRecording(serializedBytes: bytes)
@@ -91,8 +92,9 @@ package struct ExportRoute: RouteGroup, RequestHandler {
             }
         }
         guard let parts = try await work.journal.resumeParts(of: key, in: live),
-            let spec = try await archivedSpec(of: key, in: live)
+            let stored = try await archivedSpec(of: key, in: live)
         else { return nil }
+        let spec = try await work.conversations.restoringKey(in: stored, of: live)
         return try await Problem.offLoop { live.including(key, spec: spec, parts: parts) }
     }
 

@@ -54,7 +54,7 @@ struct BatchPlan {
                 let task = try StoredTask(view, in: state)
                 let archive =
                     keepsArchives && view.status.isTerminal
-                    ? TaskRow.Archive(view, spec: try state.inlined(view.spec)) : nil
+                    ? TaskRow.Archive(view, spec: try state.inlined(view.spec), in: state) : nil
                 let finished = try JournalBatch.FinishedTask(view, in: state, policy: policy)
                 let size = task.contentBytes + (archive?.spec.count ?? 0) + (finished?.bytes ?? 0)
                 let count = 1 + task.executions.count

@@ -80,8 +80,8 @@ enum TaskRow {
         let createdRevision: Revision
 
         /// - Parameter whole: the task's spec with the bytes of all its payloads in it.
-        init(_ view: TaskView, spec whole: TaskSpec) {
-            spec = whole.archived
+        init(_ view: TaskView, spec whole: TaskSpec, in state: ClusterState) {
+            spec = (state.supportsChats ? whole.withoutConversationKey(tenant: view.key.tenant) : whole).archived
             createdRevision = view.createdRevision
         }
     }

@@ -92,7 +92,7 @@ public struct UsageCall: Sendable {
     public var amounts = UsageAmounts()
     public var latencyMilliseconds: Int64 = 0
     public var taskID: String?
-    /// The keyed digest of the customer's label; empty for none. Reads leave it out.
+    /// The keyed digest of the customer; empty for none. Reads leave it out.
     public var customer = ""
     /// Empty for the standard tier.
     public var serviceTier = ""

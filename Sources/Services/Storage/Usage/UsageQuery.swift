@@ -36,7 +36,7 @@ public struct UsageQuery: Sendable {
     public var filters: [(attribute: UsageAttribute, value: String)] = []
     /// Only the calls of this user and of these teams; nil for all.
     public var scope: TeamScope?
-    /// The keyed digest of a customer's label.
+    /// The keyed digest of a customer, or its start, which is that of the label.
     public var customer: String?
     public var hiddenUsers: [String] = []
 

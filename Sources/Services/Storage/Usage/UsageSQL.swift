@@ -73,9 +73,9 @@ enum UsageSQL {
         """
     }
 
-    /// The first condition selects the partial index.
+    /// The first condition selects the partial index. The digest is a hexadecimal prefix, so `g` ends its range.
     private static func isOfCustomer(_ digest: String, _ sql: inout BoundSQL) -> String {
-        "customer <> '' AND customer = \(sql.bind(.text(digest)))"
+        "customer <> '' AND customer >= \(sql.bind(.text(digest))) AND customer < \(sql.bind(.text(digest + "g")))"
     }
 
     /// `OFFSET 0` makes each part one index scan, whatever the tables' statistics say.

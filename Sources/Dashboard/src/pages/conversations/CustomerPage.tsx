@@ -23,7 +23,8 @@ export function CustomerPage(): ReactElement {
   const owner = ownerQuery({ team: query.get("team"), user: query.get("user") ?? account.name });
   const request = { path: { customer_id: customer }, query: owner };
   const mayErase = account.may("task:delete");
-  const usage = useUsage(thirtyDays, { customer, ...owner });
+  const usageOwner = owner.team ? { customer_team: owner.team } : { customer_user: owner.user ?? "" };
+  const usage = useUsage(thirtyDays, { customer, ...usageOwner });
   const erasure = useResource(
     mayErase ? JSON.stringify(request) : undefined,
     () => orMissing(api("GET /api/v1/customers/{customer_id}", request)),

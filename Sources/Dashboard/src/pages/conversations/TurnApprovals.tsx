@@ -1,6 +1,6 @@
 import type { ReactElement } from "react";
 import { read } from "../../api/client";
-import type { Task } from "../../api/resources";
+import { isFinished, type Task } from "../../api/resources";
 import { useResource } from "../../api/useResource";
 import { ErrorNotice } from "../../components/Feedback";
 import { TaskApprovals } from "../task/TaskApprovals";
@@ -15,7 +15,7 @@ export function TurnApprovals({ task }: { task: Task }): ReactElement {
   );
   return (
     <>
-      {task.waiting?.reason === "approval" && <TaskApprovals summary={task} />}
+      {task.started_at && !isFinished(task.status) && <TaskApprovals summary={task} />}
       {children.data?.tasks.map((child) => (
         <TaskApprovals key={child.task_id} summary={child} showsTask />
       ))}
