@@ -1,6 +1,7 @@
 """The Python clients' calls for customers, steering and repair, against real nodes."""
 
 import asyncio
+import time
 
 import amas
 import pytest
@@ -31,6 +32,19 @@ def test_a_label_with_reserved_characters_lists_and_erases_all_that_has_it(clien
     with pytest.raises(amas.APIError, match="upload"):
         client.submit(plain, files=[upload])
     assert client.download(kept.files[0]) == b"kept"
+
+
+def test_a_slow_erasure_raises_at_its_timeout_and_continues(client, serve):
+    customer = unique("customer_")
+    task = client.run(serve(lambda ctx: None), customer=customer, timeout=TIMEOUT)
+    dependent = client.submit(serve(lambda ctx: ctx.receive("go")), depends_on=[task.id])
+    began = time.monotonic()
+    with pytest.raises(TimeoutError, match="still running"):
+        client.erase_customer(customer, timeout=1)
+    # Without `Prefer`, the node would hold the request for 20 s.
+    assert time.monotonic() - began < 15
+    client.send(dependent.id, "go", True)
+    assert client.erase_customer(customer, timeout=TIMEOUT)["status"] == "finished"
 
 
 def test_the_async_client_steers_repairs_and_erases(cluster, serve):

@@ -49,7 +49,11 @@ class Conversation:
         """
         body = encode({"revision": revision, **replacement(state, history)})
         retry = within(self._client._retry_seconds)
-        document = self._client._transport.call("PATCH", self._path(""), body, timeout=UPLOAD_SECONDS, retry=retry)
+        # The node reads the whole history. A load balancer allows a request with `wait` the time for that.
+        headers = {"Prefer": "wait=0"}
+        document = self._client._transport.call(
+            "PATCH", self._path(""), body, headers, timeout=UPLOAD_SECONDS, retry=retry
+        )
         return dict(restore_files(document, self._client._files))
 
     def state(self) -> dict[str, Any]:

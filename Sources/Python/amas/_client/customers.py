@@ -11,8 +11,6 @@ from . import base
 from .base import REQUEST_SECONDS, SHORTEST_POLL_SECONDS, with_query
 
 CUSTOMER_BYTES: int = 256
-# A node holds the first request for up to this long.
-ERASURE_SECONDS: int = 20
 ERASURE_POLL_SECONDS: int = 10
 
 
@@ -26,22 +24,23 @@ class Client(base.Client):
             customer: The label that the application has given them.
             team: The label's owner, if that is a team. The default owner is the caller.
             user: The label's owner, if that is another user.
-            timeout: After these seconds it raises `TimeoutError`, and the erasure continues. The first request may
-                take 20 seconds regardless.
+            timeout: After these seconds it raises `TimeoutError`, and the erasure continues.
         """
         check_customer(customer)
         deadline = time.monotonic() + timeout
         path = with_query(f"/customers/{quote(customer, safe='')}", team=team, user=user)
-        erasure = self._erasure("DELETE", path, {}, ERASURE_SECONDS)
+        erasure = self._erasure("DELETE", path, deadline)
         while erasure["status"] != "finished":
-            if (left := deadline - time.monotonic()) <= 0:
+            if time.monotonic() >= deadline:
                 raise TimeoutError("the erasure of the customer is still running; call erase_customer again to wait")
             time.sleep(SHORTEST_POLL_SECONDS)
-            wait = int(min(ERASURE_POLL_SECONDS, left))
-            erasure = self._erasure("GET", path, {"Prefer": f"wait={wait}"} if wait else {}, wait)
+            erasure = self._erasure("GET", path, deadline)
         return erasure
 
-    def _erasure(self, method: str, path: str, headers: dict[str, str], wait: int) -> dict[str, Any]:
+    def _erasure(self, method: str, path: str, deadline: float) -> dict[str, Any]:
+        wait = int(max(0, min(ERASURE_POLL_SECONDS, deadline - time.monotonic())))
+        # Without it, a node holds a DELETE for longer than the load balancer allows.
+        headers = {"Prefer": f"wait={wait}"}
         retry = within(self._retry_seconds + wait)
         return dict(self._transport.call(method, path, b"", headers, timeout=REQUEST_SECONDS + wait, retry=retry))
 
@@ -53,6 +52,8 @@ def check_customer(customer: object) -> None:
         raise ValueError(f"customer has {size} bytes; it must have 1 to {CUSTOMER_BYTES}")
     if any(unicodedata.category(character) == "Cc" for character in customer):
         raise ValueError("customer must not contain a control character")
+    if customer in (".", ".."):
+        raise ValueError("customer must not be . or .., which a URL's path cannot have")
 
 
 def customer_field(customer: str | None) -> dict[str, str]:
