@@ -412,7 +412,8 @@ class Conversation(conversations.Conversation):
     def retry(self, task_id: str | None = None) -> Task:
         """Starts a new turn with the message of a failed or cancelled one, and returns its task at once.
 
-        It raises `APIError` with the status 409 if that turn or a later one has completed.
+        It raises `APIError` with the status 409 if that turn or a later one has completed. A turn and the steered
+        messages that were stopped with it are retried together, and the result is the turn's retry.
 
         Args:
             task_id: The default is the newest turn. With the same ID, a later call returns the same new turn.

@@ -38,7 +38,9 @@ def test_a_conversation_keeps_its_first_customer(queue):
     first = say(run, chat(run, "keeper", customer=run.title), "one")
     assert first.data["customer"] == metadata(first, "customer") == run.title
     assert say(run, chat(run, "keeper"), "two").data["customer"] == run.title
-    assert status_of(start, run, chat(run, "keeper", customer="other"), "three") == 409
+    with pytest.raises(amas.APIError, match="another customer or none; it keeps its first one") as refusal:
+        start(run, chat(run, "keeper", customer="other"), "three")
+    assert refusal.value.status == 409
     assert chat(run, "keeper").get()["customer"] == run.title
     assert chat(run, "keeper").state() == {"notes": ["one", "two"]}
     anonymous = say(run, chat(run, "keeper", "anonymous"), "one")
@@ -65,6 +67,7 @@ def test_an_erasure_removes_only_that_customer(queue):
     erasure = queue.client.erase_customer(f"{run.title} erased")
     assert (erasure["status"], erasure["conversations"]) == ("finished", 1)
     assert status_of(queue.client.get, run.id) == 404
+    assert erased.get() is None
     assert (erased.state(), erased.history(), kept.history()) == ({}, [], ["secret"])
     assert say(run, erased, "again").data["notes"] == ["again"]
 
@@ -135,9 +138,9 @@ def test_asking_raises_for_a_failed_turn_and_after_its_timeout(queue):
     assert run.finish(task_id=late).data["notes"] == ["hold"]
 
 
-def begin_steering(run, text, *steered):
+def begin_steering(run, text, *steered, agent="pilot"):
     """Returns the conversation, and the tasks of the steered messages."""
-    pilot = chat(run, "pilot")
+    pilot = chat(run, agent)
     run.id = start(run, pilot, text)
     run.await_passed(text)
     return pilot, [start(run, pilot, each, if_busy="steer") for each in steered]
@@ -196,6 +199,75 @@ def test_a_stop_cancels_taken_and_offered_messages_and_an_interruption_does_not(
         run.finish("cancelled" if ending == "stop" else "completed", task_id)
     run.finish(task_id=last)
     assert pilot.history() == (["last"] if ending == "stop" else ["taken", "offered", "last"])
+
+
+def takers(conversation):
+    """By the message's task ID."""
+    return {turn["task_id"]: turn["taken_by"] for turn in conversation.turns()}
+
+
+@pytest.mark.parametrize("text, status", [("take", "completed"), ("fail", "failed")])
+def test_a_cancelled_message_stays_with_its_taker_unless_that_fails(queue, text, status):
+    queue.start("pilot")
+    run = queue.new_run()
+    pilot, [taken] = begin_steering(run, text, "a")
+    run.send("go", True)
+    run.await_passed("first")
+    assert takers(pilot)[taken] == run.id
+    queue.client.cancel(taken)
+    run.finish("cancelled", taken)
+    assert (takers(pilot)[taken], status_of(pilot.retry, taken)) == (run.id, 409)
+    run.send("go", True)
+    run.finish(status)
+    assert metadata(run.finish("cancelled", taken), "taken_by") is None
+    if status == "completed":
+        assert (takers(pilot)[taken], status_of(pilot.retry), pilot.get()["status"]) == (run.id, 409, "idle")
+        # The label shows that the turn has not found the message among the unfinished turns.
+        say(run, pilot, "a")
+        assert (pilot.history(), run.acts) == (["take", "a", "a"], ["take", "a"])
+    else:
+        assert (takers(pilot)[taken], pilot.get()["status"]) == (None, "failed")
+        run.finish(task_id=pilot.retry().id)
+        assert (pilot.history(), run.acts) == (["a"], ["fail", "a again"])
+
+
+def test_a_stopped_turn_that_completes_keeps_only_the_messages_that_it_has_taken(queue):
+    queue.start("stubborn")
+    run = queue.new_run()
+    stubborn, [taken] = begin_steering(run, "work", "taken", agent="stubborn")
+    run.send("go", True)
+    run.await_passed("first")
+    offered = start(run, stubborn, "offered", if_busy="steer")
+    queue.client.cancel(run.id)
+    assert run.finish().data == ["taken"]
+    for task_id in taken, offered:
+        run.finish("cancelled", task_id)
+    assert takers(stubborn) == {run.id: None, taken: run.id, offered: None}
+    assert status_of(stubborn.retry, taken) == 409
+    stubborn.retry(offered)
+    run.await_passed("offered")
+    assert [turn["retries"] for turn in stubborn.turns()] == [offered, None, None, None]
+
+
+@pytest.mark.parametrize("named", ["turn", "taken", "newest"])
+def test_a_stopped_turn_is_retried_with_the_messages_that_were_stopped_with_it(queue, named):
+    queue.start("pilot")
+    run = queue.new_run()
+    pilot, [taken, withdrawn] = begin_steering(run, "take", "taken", "withdrawn")
+    run.send("go", True)
+    run.await_passed("first")
+    offered = start(run, pilot, "offered", if_busy="steer")
+    stopped = run.id
+    for task_id in withdrawn, stopped:
+        queue.client.cancel(task_id)
+        run.finish("cancelled", task_id)
+    run.id = pilot.retry({"turn": stopped, "taken": taken, "newest": None}[named]).id
+    assert [pilot.retry(task_id).id for task_id in (stopped, taken, offered)] == [run.id] * 3
+    run.send("go", True, True)
+    assert run.finish().data == ["take", "taken", "offered"]
+    assert pilot.retry(offered).id == run.id
+    turns = [(turn["retries"], turn["taken_by"]) for turn in pilot.turns()]
+    assert turns == [(offered, run.id), (taken, run.id), (stopped, None), *[(None, None)] * 4]
 
 
 def test_a_retry_is_a_new_turn_with_the_same_message(queue):

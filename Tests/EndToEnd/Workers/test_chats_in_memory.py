@@ -136,10 +136,44 @@ def test_a_taken_message_hides_no_unfinished_turn(start):
 
     chat = start(agent)
     chat.send("take")
-    chat.send("fail")
+    failed = chat.send("fail")
     chat.ask("steered", if_busy="steer")
     assert chat.get()["status"] == "failed"
-    assert chat.retry().result() == ["fail"]
+    assert chat.retry(failed.id).result() == ["fail"]
+
+
+def test_a_taken_message_that_passes_its_deadline_is_not_retried(start):
+    def agent(ctx):
+        ctx.delay(10)
+        taken = ctx.new_messages()
+        ctx.delay(60)
+        return taken
+
+    chat = start(agent)
+    turn = chat.send("a")
+    message = chat.send("b", if_busy="steer", deadline_seconds=30, on_deadline="cancel")
+    assert (turn.result(), message.status, chat.turns()[0]["taken_by"]) == (["b"], "cancelled", turn.id)
+    with pytest.raises(amas.APIError, match="handled twice"):
+        chat.retry()
+
+
+def test_a_turn_that_was_stopped_inside_a_once_checkpoint_is_not_retried(start):
+    chat = start(lambda ctx: ctx.step(amas.Checkpoint("mail", once=True), ctx.receive, "never"))
+    chat.send("go").cancel()
+    with pytest.raises(amas.APIError, match="'mail' is unknown"):
+        chat.retry()
+
+
+def test_a_child_cannot_ask_the_conversation_of_its_turn(start):
+    start.environment.add(lambda ctx: ctx.conversation("agent", "chat").ask("hi"), "job", conversation_agents=["agent"])
+    assert "its own conversation" in start(lambda ctx: ctx.join([ctx.spawn("job")])[0].error).ask("go")
+
+
+def test_the_refusal_of_a_conversation_without_a_customer_names_the_remedy(start):
+    chat = start(lambda ctx: ctx.conversation("store", "common").state())
+    start.environment.conversation("store", "common").ask("tea")
+    with pytest.raises(amas.TaskFailed, match="without a customer only as shared"):
+        chat.ask("go")
 
 
 def test_long_reasoning_is_split(start):
@@ -191,8 +225,8 @@ def test_an_older_cluster_gets_no_new_call_or_field(start, monkeypatch, agent, p
     assert failure.value.task["error_details"]["reason"] == "agents_failed"
 
 
-@pytest.mark.parametrize("customer", ["", "x" * 257, "a\nb", 42])
-def test_an_invalid_customer_is_refused_before_any_request(customer):
+@pytest.mark.parametrize("customer", ["", "x" * 257, "a\nb", ".", "..", 42])
+def test_an_invalid_customer_is_refused_before_any_request(start, customer):
     client = amas.Client("http://127.0.0.1:9", "key", retry_seconds=0)
     for call in (
         lambda: client.submit("agent", customer=customer),
@@ -200,6 +234,8 @@ def test_an_invalid_customer_is_refused_before_any_request(customer):
         lambda: client.conversation("agent", "key").token(customer=customer),
         lambda: client.upload(b"a", name="a.txt", customer=customer),
         lambda: client.erase_customer(customer),
+        lambda: start(store).send("tea", customer=customer),
+        lambda: start.environment.erase_customer(customer),
     ):
         with pytest.raises((TypeError, ValueError), match="^customer "):
             call()

@@ -80,18 +80,23 @@ class MemoryCluster:
             self._start_next_turn(conversation)
             return task
 
-    def retry_turn(self, conversation: MemoryConversation, task: MemoryTask) -> MemoryTask:
+    def retry_turn(self, conversation: MemoryConversation, named: MemoryTask) -> MemoryTask:
+        """A turn and the steered messages that were stopped with it are retried together, whichever is named."""
         with self.changed:
+            task = named.stopped_with if named.stopped_with and named.stopped_with.status != "completed" else named
             if repeated := next((later for later in conversation.turns if later.retries == task.id), None):
                 return repeated
             conversation.check_retry(task)
-            turn = dict(conversation.turns[task])
-            sender, message = turn.pop("sender"), turn.pop("message")
-            new = self.add_turn(
-                task.agent, conversation.key, sender, message, turn | {"public": task.fields.get("public")}
-            )
-            new.retries = task.id
+            new = self._resend(conversation, task)
+            for message in [other for other in conversation.turns if other.stopped_with is task]:
+                conversation.offer(self._resend(conversation, message))
             return new
+
+    def _resend(self, conversation: MemoryConversation, task: MemoryTask) -> MemoryTask:
+        fields = {**task.fields, "idempotency_key": None, **conversation.turns[task]}
+        new = self.add_turn(task.agent, conversation.key, fields.pop("sender"), fields.pop("message"), fields)
+        new.retries = task.id
+        return new
 
     def owner_of(self, task: MemoryTask) -> str:
         """The ID of the conversation or the root task that has the task's files."""
@@ -149,7 +154,8 @@ class MemoryCluster:
     def stop(self, task: MemoryTask) -> None:
         """A user's cancellation, which also ends the messages that steer the task."""
         with self.changed:
-            for steered in self.conversation_of[task].offered_to(task) if task.turn else ():
+            for steered in self.conversation_of[task].offered_to(task) if task.turn and not task.is_cancelling else ():
+                steered.stopped_with = task
                 self.cancel(steered)
             self.cancel(task)
 
@@ -248,14 +254,18 @@ class MemoryCluster:
         self.changed.notify_all()
 
     def finish(self, task: MemoryTask, status: str, error: str | None = None, reason: str = "agents_failed") -> None:
+        conversation = self.conversation_of.get(task)
+        if conversation and conversation.current is task:
+            conversation.ends_with_failure = status == "failed"
         self._end(task, status, error, reason)
-        if task.turn:
-            for steered in self.conversation_of[task].offered_to(task):
+        if conversation:
+            if status != "completed":
+                conversation.release(task)
+            for steered in conversation.offered_to(task):
                 steered.offered_to = None
-                if steered.is_taken and status == "completed":
-                    steered.taken_by = task.id
+                if steered.taker:
                     self._end(steered, status, None, reason)
-            self._start_next_turn(self.conversation_of[task])
+            self._start_next_turn(conversation)
         if task.parent:
             self.review(task.parent)
 

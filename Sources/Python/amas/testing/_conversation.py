@@ -8,6 +8,11 @@ from .._conversations.turn import UNFINISHED_TURNS
 from ..errors import APIError
 from ._task import Json, MemoryTask
 
+OTHER_CUSTOMER: str = (
+    "the conversation has another customer or none; it keeps its first one, and an agent reaches one without a "
+    "customer only as shared"
+)
+
 
 @dataclass(eq=False)
 class MemoryConversation:
@@ -23,6 +28,8 @@ class MemoryConversation:
     customer: str | None = None
     # How often its state and history were written.
     changes: int = 0
+    # Whether the last turn that has run has failed.
+    ends_with_failure: bool = False
 
     @property
     def current(self) -> MemoryTask | None:
@@ -34,8 +41,8 @@ class MemoryConversation:
 
     @property
     def own_turns(self) -> list[MemoryTask]:
-        """Leaves out the messages that another turn has handled."""
-        return [task for task in self.turns if not task.taken_by]
+        """Leaves out the messages that another turn has taken."""
+        return [task for task in self.turns if not task.taker]
 
     def offered_to(self, task: MemoryTask) -> list[MemoryTask]:
         """The steered messages that still wait for this turn, oldest first. It may have taken some."""
@@ -44,7 +51,7 @@ class MemoryConversation:
     def offer(self, task: MemoryTask) -> None:
         """A message that may not steer the running turn only queues."""
         running = self.current
-        if not running or running is task or "files" in self.turns[task]:
+        if not running or running is task or running.is_cancelling or "files" in self.turns[task]:
             return
         assert running.turn and task.turn
         is_trusted = not self._is_from_token(task) or self._is_from_token(running)
@@ -53,22 +60,31 @@ class MemoryConversation:
 
     def take(self, task: MemoryTask) -> list[Json]:
         """The value of POST /work/new_messages."""
-        taken = [other for other in self.offered_to(task) if not other.is_taken]
+        taken = [other for other in self.offered_to(task) if not other.taker]
         for other in taken:
-            other.is_taken = True
+            other.taker = task
         return [{"task_id": other.id, **self.turns[other]} for other in taken]
+
+    def release(self, task: MemoryTask) -> None:
+        """The messages of a turn that has not completed become ordinary turns, or can be retried if they have ended."""
+        for other in self.turns:
+            if other.offered_to is task:
+                other.offered_to = other.taker = None
 
     def check_customer(self, customer: str | None) -> None:
         if self.customer and customer not in (None, self.customer):
-            raise conflict("the conversation has another customer")
+            raise conflict(OTHER_CUSTOMER)
 
     def check_retry(self, task: MemoryTask) -> None:
         if not task.finished_sequence or task.status == "completed":
             raise conflict("only a failed or cancelled turn can be retried")
+        if task.taker:
+            raise conflict("another turn has taken this message, so it would be handled twice")
         if any(later.status == "completed" for later in self.own_turns[self.own_turns.index(task) :]):
             raise conflict("a later turn has completed")
-        if task.unknown_checkpoint:
-            raise conflict(f"the outcome of checkpoint {task.unknown_checkpoint!r} is unknown; settle it")
+        started = (name for name, entry in task.checkpoints.items() if "once" in entry and "pending" in entry)
+        if name := task.unknown_checkpoint or next(started, None):
+            raise conflict(f"the outcome of checkpoint {name!r} is unknown; settle it, or send a new message")
 
     def start_of(self, task: MemoryTask) -> Json:
         """The response of POST /work/conversation."""

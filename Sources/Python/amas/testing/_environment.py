@@ -293,7 +293,7 @@ class Conversation:
         if_busy: IfBusy = "queue",
         context: object = None,
         user: str = "test",
-        **fields: object,
+        **fields: Any,
     ) -> "Run":
         """`user` becomes `ctx.sender`. `files` are as for `amas.Client.submit`."""
         if if_busy not in get_args(IfBusy):
@@ -306,7 +306,8 @@ class Conversation:
             running = stored.current
             if running and if_busy == "reject":
                 raise APIError(409, {"type": "conflict", "detail": "the conversation has an unfinished turn"})
-            fields = {**self._label, **fields, "files": files, "context": context}
+            label = self._label | customer_field(fields.pop("customer", None))
+            fields = {**label, **fields, "files": files, "context": context}
             task = self._cluster.add_turn(self.agent, self.key, user, value, fields)
             if if_busy == "steer":
                 stored.offer(task)
@@ -324,7 +325,7 @@ class Conversation:
         """Starts a new turn with the message of a failed or cancelled one, by default the newest."""
         with self._cluster.changed:
             stored = self._existing()
-            task = self._cluster.retry_turn(stored, self._turn(task_id or stored.own_turns[-1].id))
+            task = self._cluster.retry_turn(stored, self._turn(task_id) if task_id else list(stored.turns)[-1])
         self._environment._settle()
         return Run(self._environment, task)
 
@@ -365,7 +366,7 @@ class Conversation:
                     "number": number,
                     "task_id": task.id,
                     "status": task.status if task.finished_sequence else None,
-                    "taken_by": task.taken_by,
+                    "taken_by": task.taker and task.taker.id,
                     "retries": task.retries,
                     "files": [],
                     "context": None,
@@ -384,7 +385,7 @@ class Conversation:
         if stored.current:
             status = "waiting_approval" if Run(self._environment, stored.current).approvals else "running"
         else:
-            status = "failed" if stored.own_turns[-1].status == "failed" else "idle"
+            status = "failed" if stored.ends_with_failure else "idle"
         name = {"agent": self.agent, "key": self.key, "customer": stored.customer}
         return {**name, "status": status, "revision": stored.revision, "state": self.state()}
 

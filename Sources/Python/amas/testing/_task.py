@@ -46,11 +46,12 @@ class MemoryTask:
     # The key and the number of a turn, which is held until the earlier ones have finished.
     turn: Json | None = None
     customer: str | None = None
-    # For a steered message: the running turn that may take it, and whether that has.
+    # For a steered message: the running turn that may take it.
     offered_to: "MemoryTask | None" = None
-    is_taken: bool = False
-    # The ID of that turn, once it has completed.
-    taken_by: str | None = None
+    # The running or completed turn that has taken it, even if its own task has been cancelled.
+    taker: "MemoryTask | None" = None
+    # The turn whose cancellation has cancelled it.
+    stopped_with: "MemoryTask | None" = None
     # The ID of the turn whose message this one has again.
     retries: str | None = None
     # One of: held, queued, running, waiting, waiting_approval, replayed, completed, failed, cancelled.
@@ -112,6 +113,11 @@ class MemoryTask:
     @property
     def is_cancelling(self) -> bool:
         return self.grace_deadline < math.inf
+
+    @property
+    def taken_by(self) -> str | None:
+        """The ID of the turn with which it has completed."""
+        return self.taker.id if self.taker and self.status == "completed" else None
 
     @property
     def has_diverged(self) -> bool:

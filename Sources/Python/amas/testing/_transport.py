@@ -15,7 +15,7 @@ from .._transport.new_files import NewFile
 from .._transport.responses import StreamedResponse
 from ..errors import APIError
 from ._cluster import MemoryCluster
-from ._conversation import MemoryConversation
+from ._conversation import OTHER_CUSTOMER, MemoryConversation
 from ._model_files import with_files
 from ._model_responses import identify, store_response, take_response
 from ._task import Json, MemoryTask, PendingWait
@@ -252,7 +252,7 @@ class MemoryTransport(Transport):
             raise _refusal(f"the test has no agent {agent} with conversation=True; register one with Environment.add")
         conversation = self.cluster.conversations.get((agent, address["key"]))
         if conversation and conversation.customer != _customer_at(task, address):
-            raise _refusal("the conversation has another customer; only one without a customer can be shared")
+            raise _refusal(OTHER_CUSTOMER)
         return conversation
 
     def _new_messages(self, task: MemoryTask, request: Json) -> Json:
@@ -372,8 +372,8 @@ class MemoryTransport(Transport):
             raise _refusal(f"an agent's message cannot have {min(unknown)}")
         if address := request.get("to"):
             conversation = self._reach(task, address)
-            if address["waits"] and conversation and conversation is self.cluster.conversation_of.get(task):
-                raise _refusal("a turn cannot ask its own conversation, whose next turn waits for it")
+            if address["waits"] and conversation and conversation is self.cluster.conversation_of.get(task.root):
+                raise _refusal("a task cannot ask its own conversation, because its turns run one at a time; use send")
             agent, key = address["agent"], address["key"]
             fields["customer"] = _customer_at(task, address)
         else:

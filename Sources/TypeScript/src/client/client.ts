@@ -20,7 +20,7 @@ import {
   withTimeForCopies,
 } from "./connection.ts";
 import { Conversation, type ConversationOptions, type Owner } from "./conversation.ts";
-import { type Erasure, eraseCustomer } from "./customers.ts";
+import { checkCustomer, type Erasure, eraseCustomer } from "./customers.ts";
 import { query, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.ts";
 import { readEvents, Stream } from "./streams.ts";
 
@@ -94,6 +94,7 @@ const MOVE_SECONDS = 90;
 
 /** A `team` without a customer belongs only to the task. */
 function tasksOf({ customer, team }: CustomerOptions): Destination {
+  if (customer !== undefined) checkCustomer(customer);
   return { tasks: "/tasks", files: "/files", customer: customer === undefined ? undefined : { customer, team } };
 }
 

@@ -10,7 +10,7 @@ import type { CallOptions, ClientTransport } from "../transport/transport.ts";
 import { brand } from "../values/brands.ts";
 import { File, type FileReference, type FileSource, withFiles } from "../values/file.ts";
 import { type Json, parse, snakeCased, stringify } from "../values/json.ts";
-import { type Task, takerOf, taskOf } from "../values/task.ts";
+import { type Task, taskOf } from "../values/task.ts";
 import {
   filePath,
   isFinished,
@@ -146,8 +146,7 @@ export class Connection {
     if (!isFinished(task.status)) task = await this.wait(task.id, { timeout: deadline - now(), signal: fields.signal });
     if (task.status !== "completed") throw new TaskFailed(task);
     // A turn that has taken a message completes together with the message's task.
-    const taker = takerOf(task.document);
-    return taker ? this.task("GET", taskPath(taker) + strongQuery(), { signal: fields.signal }) : task;
+    return task.takenBy ? this.task("GET", taskPath(task.takenBy) + strongQuery(), { signal: fields.signal }) : task;
   }
 
   async wait(taskId: string, { timeout = Infinity, signal }: WaitOptions): Promise<Task> {

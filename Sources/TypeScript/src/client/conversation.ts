@@ -5,6 +5,7 @@ import { restoreItems } from "../values/history-items.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
 import { bodyOf, type Connection, type Destination, once, type WaitOptions, withTimeForCopies } from "./connection.ts";
+import { checkCustomer } from "./customers.ts";
 import { conversationPath, query } from "./requests.ts";
 
 export interface Owner {
@@ -65,6 +66,7 @@ export class Conversation {
   readonly #destination: Destination;
 
   constructor(connection: Connection, agent: string, key: string, { customer, ...owner }: ConversationOptions) {
+    if (customer !== undefined) checkCustomer(customer);
     this.agent = agent;
     this.key = key;
     this.#connection = connection;
@@ -94,7 +96,7 @@ export class Conversation {
 
   /**
    * Starts a new turn with the message of a failed or cancelled one, and returns its task. A repeated call for the same
-   * turn returns the same new one.
+   * turn returns the same new one. A turn and the steering messages that were stopped with it are retried together.
    *
    * @param taskId The turn to retry. The default is the newest.
    */
@@ -105,9 +107,9 @@ export class Conversation {
     return this.#connection.task("POST", `${this.#path}/retry${query(this.#owner)}`, request);
   }
 
-  /** The API's document, with `revision`, `status` and `state`. Throws `APIError` if the conversation does not exist. */
+  /** The API's document, with `revision`, `status` and `state`. It is null if the conversation does not exist. */
   async get(): Promise<Json> {
-    return withFiles(await this.#connection.read(this.#path + query(this.#owner)), this.#connection.files);
+    return withFiles(await this.#request("GET", ""), this.#connection.files);
   }
 
   /** The API's documents of the last turns, newest first, with `task_id`, `message`, `status` and `taken_by`. */

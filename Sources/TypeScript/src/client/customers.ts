@@ -8,6 +8,7 @@ import { LONG_POLL_SECONDS, query, SHORTEST_POLL_SECONDS } from "./requests.ts";
 
 /** How long a node may hold the request that starts an erasure. */
 const START_SECONDS = 20;
+const CUSTOMER_BYTES = 256;
 
 /** The API's document of an erasure, with the numbers of what it has erased. */
 export interface Erasure {
@@ -20,13 +21,23 @@ export interface Erasure {
   tokens: number;
 }
 
+/** Throws for a label that the cluster refuses. A URL's path cannot have the segments `.` and `..`. */
+export function checkCustomer(customer: unknown): void {
+  const bytes = typeof customer === "string" ? new TextEncoder().encode(customer).length : 0;
+  if (bytes < 1 || bytes > CUSTOMER_BYTES || /\p{Cc}|^\.\.?$/u.test(String(customer))) {
+    throw new TypeError(
+      `a customer must be text of 1 to ${CUSTOMER_BYTES} bytes, without control characters, and not . or ..`,
+    );
+  }
+}
+
 /** Starts the erasure or joins the running one, and returns it when it has finished. */
 export async function eraseCustomer(
   connection: Connection,
   customer: string,
   { team, user, timeout = Infinity, signal }: Owner & WaitOptions,
 ): Promise<Erasure> {
-  if (typeof customer !== "string" || !customer) throw new TypeError("a customer must be non-empty text");
+  checkCustomer(customer);
   const path = `/customers/${encodeURIComponent(customer)}${query({ team, user })}`;
   const deadline = now() + timeout;
   function request(method: string): Promise<Json> {

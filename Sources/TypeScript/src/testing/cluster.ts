@@ -48,6 +48,7 @@ export class MemoryCluster {
   deleteConversation(conversation: MemoryConversation): number {
     conversation.turns = [];
     conversation.customer = null;
+    conversation.endsWithFailure = false;
     conversation.commit({ state: null, replace: true, directory: [] });
     const unfinished = this.tasks.filter((task) => task.root.conversation === conversation && !task.finishedSequence);
     for (const task of unfinished) this.finish(task, "cancelled", "the conversation was deleted");
@@ -89,6 +90,25 @@ export class MemoryCluster {
     const task = this.submit(agent, { ...fields, files: this.files.resolve(undefined, stored) }, conversation);
     this.files.share(task.fields, task.owner);
     return task;
+  }
+
+  /** A turn and the steering messages that were stopped with it are retried together, whichever is named. */
+  retryTurn(conversation: MemoryConversation, named: MemoryTask): MemoryTask {
+    const task = named.stoppedWith && named.stoppedWith.status !== "completed" ? named.stoppedWith : named;
+    const repeated = conversation.turns.find(({ retries }) => retries === task);
+    if (repeated) return repeated;
+    conversation.checkRetry(task);
+    const retry = this.#resend(task);
+    for (const message of conversation.turns.filter(({ stoppedWith }) => stoppedWith === task)) {
+      conversation.offer(this.#resend(message));
+    }
+    return retry;
+  }
+
+  #resend(task: MemoryTask): MemoryTask {
+    const retry = this.submit(task.agent, { ...task.fields, idempotency_key: undefined }, task.conversation);
+    retry.retries = task;
+    return retry;
   }
 
   upload(content: Uint8Array, name: string, customer?: string): string {
@@ -151,7 +171,10 @@ export class MemoryCluster {
 
   /** A user's cancellation. Unlike an interruption, it also cancels the messages that steer a turn. */
   stop(task: MemoryTask): void {
-    for (const turn of task.steeringTurns) this.cancel(turn);
+    for (const turn of task.isCancelling ? [] : task.steeringTurns) {
+      turn.stoppedWith = task;
+      this.cancel(turn);
+    }
     this.cancel(task);
   }
 
@@ -202,10 +225,12 @@ export class MemoryCluster {
   }
 
   finish(task: MemoryTask, status: Status, error: string | null = null): void {
+    if (task.conversation?.current === task) task.conversation.endsWithFailure = status === "failed";
     this.#end(task, status, error);
-    for (const turn of task.steeringTurns) {
-      if (status === "completed" && turn.steering?.isTaken) this.#end(turn, status);
-      else turn.steering = undefined;
+    for (const turn of task.conversation?.turns.filter(({ offeredTo }) => offeredTo === task) ?? []) {
+      turn.offeredTo = undefined;
+      if (status !== "completed") turn.taker = undefined;
+      else if (turn.taker && !turn.finishedSequence) this.#end(turn, status);
     }
     if (task.conversation?.current?.status === "held") this.move(task.conversation.current, "queued");
     if (task.parent) this.review(task.parent);

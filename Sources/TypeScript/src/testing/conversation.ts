@@ -7,6 +7,10 @@ const TAIL_ITEMS = 200;
 const PAGE_ITEMS = 1_000;
 const UNFINISHED_TURNS = 16;
 
+export const OTHER_CUSTOMER: string =
+  "the conversation has another customer or none; it keeps its first one, and an agent reaches one without a " +
+  "customer only as shared";
+
 /** What the cluster in memory knows about one conversation. */
 export class MemoryConversation {
   readonly agent: string;
@@ -14,6 +18,8 @@ export class MemoryConversation {
   /** Their fields have `sender`, and the message as `value`. */
   turns: MemoryTask[] = [];
   customer: string | null = null;
+  /** Whether the last turn that has run has failed. */
+  endsWithFailure = false;
   state: Json = null;
   history: Json[] = [];
   /** The snapshot of its directory. */
@@ -32,14 +38,14 @@ export class MemoryConversation {
 
   /** The turns without those whose messages another one has taken. */
   get #ownTurns(): MemoryTask[] {
-    return this.turns.filter((task) => !task.takenBy);
+    return this.turns.filter((task) => !task.taker);
   }
 
-  /** The conversation as `GET` returns it. */
+  /** The conversation as `GET` returns it, or null if it does not exist. */
   document(): Json {
-    if (this.turns.length === 0) throw new APIError(404, { type: "not_found", detail: "conversation not found" });
+    if (this.turns.length === 0) return null;
     const { agent, key, customer, state, current } = this;
-    let status = this.#ownTurns.at(-1)?.status === "failed" ? "failed" : "idle";
+    let status = this.endsWithFailure ? "failed" : "idle";
     if (current)
       status = [...current.waits.values()].some((wait) => wait.approval && !wait.decision)
         ? "waiting_approval"
@@ -50,7 +56,7 @@ export class MemoryConversation {
 
   /** Its turns as `GET` returns them, newest first. */
   turnDocuments(): Json[] {
-    const documents = this.turns.map(({ id, fields, status, finishedSequence, takenBy, retries }, position) => ({
+    const documents = this.turns.map(({ id, fields, status, finishedSequence, taker, retries }, position) => ({
       number: position + 1,
       task_id: id,
       sender: fields.sender,
@@ -58,7 +64,7 @@ export class MemoryConversation {
       files: fields.files ?? [],
       context: fields.context ?? null,
       status: finishedSequence ? status : null,
-      taken_by: takenBy?.id ?? null,
+      taken_by: taker?.id ?? null,
       retries: retries?.id ?? null,
     }));
     return documents.reverse();
@@ -67,7 +73,7 @@ export class MemoryConversation {
   /** Takes the customer of a message. The first one stays. */
   label(customer: string | undefined): void {
     if (customer !== undefined && this.customer !== null && customer !== this.customer) {
-      throw wrongState("the conversation belongs to another customer");
+      throw wrongState(OTHER_CUSTOMER);
     }
     this.customer ??= customer ?? null;
   }
@@ -75,9 +81,8 @@ export class MemoryConversation {
   /** Offers the message of a new turn to the running one, if it may steer that. */
   offer(task: MemoryTask): void {
     const turn = this.current;
-    if (!turn || turn === task || task.fields.files.length > 0) return;
-    if (task.isPublic === turn.isPublic && (turn.isFromToken || !task.isFromToken))
-      task.steering = { turn, isTaken: false };
+    if (!turn || turn === task || turn.isCancelling || task.fields.files.length > 0) return;
+    if (task.isPublic === turn.isPublic && (turn.isFromToken || !task.isFromToken)) task.offeredTo = turn;
   }
 
   /** Throws unless a new turn may repeat this one. */
@@ -85,6 +90,7 @@ export class MemoryConversation {
     if (task.status !== "failed" && task.status !== "cancelled") {
       throw wrongState("only a failed or cancelled turn can be retried");
     }
+    if (task.taker) throw wrongState("another turn has taken this message, so it would be handled twice");
     const turns = this.#ownTurns;
     if (turns.slice(turns.indexOf(task)).some(({ status }) => status === "completed")) {
       throw wrongState("a later turn has completed");
@@ -94,18 +100,22 @@ export class MemoryConversation {
         ({ once, pending }) => (once && pending) || (once === "unknown" && task.unknownCheckpoint),
       )
     ) {
-      throw wrongState("the turn has a checkpoint with once whose outcome is unknown; settle it");
+      throw wrongState(
+        "the turn has a checkpoint with once whose outcome is unknown; settle it, or send a new message",
+      );
     }
   }
 
   /** Sets the state or replaces the history between turns. */
   set(revision: string, { state, history }: Json): void {
-    const isCurrent = revision === this.document().revision;
-    if (state === undefined && history === undefined) {
-      throw new APIError(422, { type: "validation", detail: "state or history is required" });
+    if (state === undefined && history === undefined) throw invalid("state or history is required");
+    if (state !== undefined && (typeof state !== "object" || state === null || Array.isArray(state))) {
+      throw invalid("state: must be an object");
     }
+    if (history !== undefined && !Array.isArray(history)) throw invalid("history: must be an array");
+    if (this.turns.length === 0) throw new APIError(404, { type: "not_found", detail: "conversation not found" });
     if (this.current) throw wrongState("the conversation has an unfinished turn");
-    if (!isCurrent) throw wrongState("the revision is not current; read the conversation again");
+    if (revision !== this.#revision) throw wrongState("the revision is not current; read the conversation again");
     this.commit({ state, append: history, replace: history !== undefined });
   }
 
@@ -115,7 +125,7 @@ export class MemoryConversation {
     const position = this.turns.indexOf(task);
     const earlier = this.turns
       .slice(0, position)
-      .filter((each) => !each.takenBy)
+      .filter((each) => !each.taker)
       .slice(-UNFINISHED_TURNS);
     const unfinished = earlier.slice(earlier.findLastIndex((each) => each.status === "completed") + 1).map(describe);
     const exported = task.exported?.conversation?.start;
@@ -149,6 +159,10 @@ export class MemoryConversation {
     this.state = state;
     this.history = replace ? append : [...this.history, ...append];
   }
+}
+
+export function invalid(detail: string): APIError {
+  return new APIError(422, { type: "validation", detail });
 }
 
 function wrongState(detail: string): APIError {

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SubmitOptions } from "../client/client.ts";
 import type { ConversationChange, TurnOptions } from "../client/conversation.ts";
-import type { Erasure } from "../client/customers.ts";
+import { checkCustomer, type Erasure } from "../client/customers.ts";
 import { directorySettings } from "../directory/options.ts";
 import { APIError } from "../errors.ts";
 import {
@@ -81,6 +81,7 @@ export class Environment {
 
   async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Run> {
     if (this.#hasTurns(taskType)) throw new Error(`the agent ${taskType} takes only messages; use env.conversation`);
+    if (options.customer !== undefined) checkCustomer(options.customer);
     const { cluster } = this.#driver;
     const upload = (each: Upload): Promise<File> => cluster.files.upload(each, options.customer);
     const files = options.files && (await storeFiles(checkFiles(options.files), upload));
@@ -94,6 +95,7 @@ export class Environment {
     source: string | Uint8Array,
     { name, customer }: { name?: string; customer?: string } = {},
   ): Promise<string> {
+    if (customer !== undefined) checkCustomer(customer);
     if (typeof source !== "string") return this.#driver.cluster.upload(source, name ?? "", customer);
     return this.#driver.cluster.upload(await readFile(source), name ?? source, customer);
   }
@@ -105,6 +107,7 @@ export class Environment {
    * @param options The file's `name`, and optionally its `mediaType` and its `customer`.
    */
   async createFile(content: FileContent, options: FileOptions & { customer?: string } = {}): Promise<File> {
+    if (options.customer !== undefined) checkCustomer(options.customer);
     return this.#driver.cluster.files.upload(uploadOf(content, options), options.customer);
   }
 
@@ -120,11 +123,13 @@ export class Environment {
   /** The conversation with this key, as `client.conversation` returns it. Its first message creates it. */
   conversation(agent: string, key: string, options: { customer?: string } = {}): Conversation {
     if (!this.#hasTurns(agent)) throw new Error(`the agent ${agent} needs the option conversation: true`);
+    if (options.customer !== undefined) checkCustomer(options.customer);
     return new Conversation(this.#driver, this.#driver.cluster.conversation(agent, key), options.customer);
   }
 
   /** Erases a customer's conversations, tasks and files, as `client.eraseCustomer` does. */
   async eraseCustomer(customer: string): Promise<Erasure> {
+    checkCustomer(customer);
     const erasure = this.#driver.cluster.eraseCustomer(customer);
     await this.#driver.settle();
     return erasure;
@@ -198,7 +203,8 @@ export class Conversation {
   async ask<Data = Json>(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Data> {
     const run = await this.send(value, options);
     const data = await run.result<Data>();
-    return run.takenBy ? run.takenBy.result() : data;
+    const taker = this.#stored.turns.find(({ id }) => id === run.takenBy);
+    return taker ? new Run(this.#driver, taker).result() : data;
   }
 
   /**
@@ -207,20 +213,15 @@ export class Conversation {
    * @param taskId The `id` of that turn's `Run`. The default is the newest turn.
    */
   async retry(taskId?: string): Promise<Run> {
-    const { agent, turns } = this.#stored;
+    const { turns } = this.#stored;
     const failed = taskId === undefined ? turns.at(-1) : turns.find(({ id }) => id === taskId);
     if (!failed) throw new APIError(404, { type: "not_found", detail: "the conversation has no such turn" });
-    let task = turns.find(({ retries }) => retries === failed);
-    if (!task) {
-      this.#stored.checkRetry(failed);
-      task = this.#driver.cluster.submit(agent, { ...failed.fields, idempotency_key: undefined }, this.#stored);
-      task.retries = failed;
-    }
+    const task = this.#driver.cluster.retryTurn(this.#stored, failed);
     await this.#driver.settle();
     return new Run(this.#driver, task);
   }
 
-  /** The conversation's document, with its `revision`, `status` and `state`. Throws if it does not exist. */
+  /** The conversation's document, with its `revision`, `status` and `state`. It is null if it does not exist. */
   async get(): Promise<Json> {
     return this.#driver.cluster.files.decode(this.#stored.document());
   }
@@ -238,7 +239,6 @@ export class Conversation {
    */
   async set(revision: string, change: ConversationChange): Promise<Json> {
     this.#stored.set(revision, copy(change));
-    this.#driver.cluster.files.share(copy(change), this.#stored);
     return this.get();
   }
 

@@ -75,10 +75,9 @@ export class Run {
     return [...this.#task.children.values()].map((child) => new Run(this.#driver, child));
   }
 
-  /** The turn that has taken this turn's message with `ctx.newMessages`, and has completed. */
-  get takenBy(): Run | undefined {
-    const { takenBy } = this.#task;
-    return takenBy && new Run(this.#driver, takenBy);
+  /** The ID of the turn that has taken this turn's message with `ctx.newMessages`, and has completed. */
+  get takenBy(): string | null {
+    return this.#task.takenBy?.id ?? null;
   }
 
   /** Its `ctx.customer`. */

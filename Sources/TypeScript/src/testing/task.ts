@@ -26,6 +26,7 @@ export interface TurnConversation {
   readonly packs: string[];
   readonly current: MemoryTask | undefined;
   readonly customer: string | null;
+  endsWithFailure: boolean;
   opening(task: MemoryTask): Json;
   page(request: Json): Json;
   commit(change?: Json): void;
@@ -40,8 +41,12 @@ export class MemoryTask {
   parent: MemoryTask | undefined;
   isDetached = false;
   conversation: TurnConversation | undefined;
-  /** The running turn that may take this turn's message, or has taken it. */
-  steering: { turn: MemoryTask; isTaken: boolean } | undefined;
+  /** The running turn that may take this turn's message. */
+  offeredTo: MemoryTask | undefined;
+  /** The running or completed turn that has taken it, even if this task has been cancelled. */
+  taker: MemoryTask | undefined;
+  /** The turn whose cancellation has cancelled this steering message. */
+  stoppedWith: MemoryTask | undefined;
   /** The turn that this one repeats. */
   retries: MemoryTask | undefined;
   readonly children = new Map<string, MemoryTask>();
@@ -124,12 +129,12 @@ export class MemoryTask {
 
   /** The turn that has completed with this turn's message. */
   get takenBy(): MemoryTask | undefined {
-    return this.status === "completed" ? this.steering?.turn : undefined;
+    return this.status === "completed" ? this.taker : undefined;
   }
 
   /** The unfinished turns whose messages are offered to this turn, or taken by it. */
   get steeringTurns(): MemoryTask[] {
-    return this.conversation?.turns.filter((each) => each.steering?.turn === this && !each.finishedSequence) ?? [];
+    return this.conversation?.turns.filter((each) => each.offeredTo === this && !each.finishedSequence) ?? [];
   }
 
   /** What its files belong to. */

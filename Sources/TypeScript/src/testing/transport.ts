@@ -7,7 +7,7 @@ import { APIError } from "../errors.ts";
 import type { CallOptions, ModelRequest, Transport } from "../transport/transport.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 import { copy, type MemoryCluster } from "./cluster.ts";
-import type { MemoryConversation } from "./conversation.ts";
+import { invalid, type MemoryConversation, OTHER_CUSTOMER } from "./conversation.ts";
 import { identify, storeResponse, takeResponse } from "./model-responses.ts";
 import type { MemoryTask, TurnConversation, Wait } from "./task.ts";
 
@@ -271,7 +271,7 @@ export class MemoryTransport implements Transport {
       throw invalid(`key: has more than ${CONVERSATION_KEY_BYTES} bytes`);
     const conversation = this.#cluster.conversation(agent, key);
     if (conversation.turns.length > 0 && conversation.customer !== (shared ? null : task.customer)) {
-      throw invalid("the conversation does not belong to this task's customer; shared names one without a customer");
+      throw invalid(OTHER_CUSTOMER);
     }
     return conversation;
   }
@@ -287,8 +287,8 @@ export class MemoryTransport implements Transport {
   #newMessages(task: MemoryTask, request: Json): Json {
     if (!task.conversation) throw invalid("only a turn has new messages");
     if (!task.isStored(request.name)) {
-      const offered = task.steeringTurns.filter(({ steering }) => !steering?.isTaken);
-      for (const each of offered) each.steering = { turn: task, isTaken: true };
+      const offered = task.steeringTurns.filter(({ taker }) => !taker);
+      for (const each of offered) each.taker = task;
       const value = offered.map(({ id, fields: { sender, value = null, context } }) => ({
         task_id: id,
         sender,
@@ -326,10 +326,6 @@ function childOf(task: MemoryTask, id: string): MemoryTask {
   const child = task.children.get(id);
   if (!child) throw invalid(`${id} is not a child of this task`);
   return child;
-}
-
-function invalid(detail: string): APIError {
-  return new APIError(422, { type: "validation", detail });
 }
 
 function modelError(status: number, code: string, message: string): Response {

@@ -11,6 +11,8 @@ export interface Task<Data = Json> {
   error: string | null;
   /** The files that it was submitted with. A turn has none, because its message is private, and nor has a joined child. */
   files: File[];
+  /** The ID of the turn that has taken this steering message and has completed, or null. */
+  takenBy: string | null;
   /** The API's whole document, with fields such as `cost_usd`. */
   document: Json;
 }
@@ -44,6 +46,7 @@ export function taskOf(document: Json): Task {
     data: document.result?.data ?? null,
     error: document.error_details?.message ?? null,
     files: document.files ?? [],
+    takenBy: takerOf(document),
     document,
   };
 }

@@ -269,12 +269,12 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
 
   /**
    * A checkpoint that takes the messages which were sent to this turn with `ifBusy: "steer"`, and returns their values,
-   * oldest first. If the turn does not complete, each becomes a turn of its own.
+   * oldest first. If the turn does not complete, each becomes a turn of its own. It is refused inside `race`.
    *
    * @param options `key` identifies the call in a replay, as for `step`.
    */
   newMessages<Value = Json>(options: { key?: Key } = {}): Promise<Value[]> {
-    return this.#perform(() => operations.newMessages(this.#attempt, options));
+    return this.#perform(() => operations.newMessages(this.#attempt, branchOf(this.#place), options));
   }
 
   /** Adds a value to the task's stream. If the checkpoint's function runs again, its earlier items are discarded. */

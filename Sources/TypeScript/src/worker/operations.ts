@@ -6,6 +6,7 @@ import type { Attempt } from "../replay/attempt.ts";
 import { Command } from "../replay/commands.ts";
 import { type Key, labelOf } from "../replay/names.ts";
 import { NewMessages } from "../replay/new-messages.ts";
+import type { Branch } from "../replay/tree.ts";
 import { type Conditions, Wait, type WaitOptions } from "../replay/waits.ts";
 import { checkFiles, type FileInput, isBlob, isUpload, storeFiles, type Upload } from "../transport/file-inputs.ts";
 import type { File } from "../values/file.ts";
@@ -149,9 +150,12 @@ export function sendToConversation(
   return identified(attempt, "(send)", "send", request, { key, files });
 }
 
-export function newMessages(attempt: Attempt, options: { key?: Key }): Command {
+export function newMessages(attempt: Attempt, branch: Branch, options: { key?: Key }): Command {
   checkOptions("ctx.newMessages", options, ["key"]);
   checkChats(attempt, "ctx.newMessages");
+  if (branch.lineage.some(({ contest }) => contest)) {
+    throw new NonRetryableError("the loser of a race would drop what ctx.newMessages takes; call it outside");
+  }
   if (attempt.lease.job.conversation) return new NewMessages(attempt, options.key);
   throw new NonRetryableError("ctx.newMessages works only in a turn of a conversation");
 }

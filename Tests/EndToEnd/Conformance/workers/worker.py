@@ -382,14 +382,25 @@ async def errand(ctx):
     return await consult(ctx, ctx.parameters["calls"])
 
 
+@agent(conversation=True, cancel_grace_seconds=600)
+async def stubborn(ctx):
+    await effect(ctx, "work", ctx.message)
+    await ctx.areceive("go")
+    taken = await mark(ctx, "first", await ctx.anew_messages())
+    with contextlib.suppress(amas.Cancelled):
+        await ctx.areceive("never")
+    return taken
+
+
 @agent(conversation=True)
 async def pilot(ctx):
     handled = [ctx.message]
-    await effect(ctx, "work", ctx.message)
+    again = " again" if any(turn.message == ctx.message for turn in ctx.unfinished_turns) else ""
+    await effect(ctx, "work", ctx.message + again)
     for label in ("first", "second") if ctx.message in ("take", "fail", "ignore") else ():
         await ctx.areceive("go")
         if ctx.message != "ignore":
-            handled += await mark(ctx, label, await ctx.anew_messages())
+            handled += await mark(ctx, label + again, await ctx.anew_messages())
     if ctx.message == "fail":
         raise amas.NonRetryableError("the turn fails")
     ctx.history.extend(handled)

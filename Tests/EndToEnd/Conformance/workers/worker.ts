@@ -397,16 +397,33 @@ agent(
   "pilot",
   async (ctx) => {
     const handled = [ctx.message];
-    await effect(ctx, "work", ctx.message);
+    const again = ctx.unfinishedTurns.some(({ message }) => message === ctx.message) ? " again" : "";
+    await effect(ctx, "work", ctx.message + again);
     for (const label of ["take", "fail", "ignore"].includes(ctx.message) ? ["first", "second"] : []) {
       await ctx.receive("go");
-      if (ctx.message !== "ignore") handled.push(...(await mark(ctx, label, await ctx.newMessages())));
+      if (ctx.message !== "ignore") handled.push(...(await mark(ctx, label + again, await ctx.newMessages())));
     }
     if (ctx.message === "fail") throw new NonRetryableError("the turn fails");
     ctx.history.extend(handled);
     return handled;
   },
   { conversation: true },
+);
+
+agent(
+  "stubborn",
+  async (ctx) => {
+    await effect(ctx, "work", ctx.message);
+    await ctx.receive("go");
+    const taken = await mark(ctx, "first", await ctx.newMessages());
+    try {
+      await ctx.receive("never");
+    } catch (error) {
+      if (!(error instanceof Cancelled)) throw error;
+    }
+    return taken;
+  },
+  { conversation: true, cancelGraceSeconds: 600 },
 );
 
 agent("narrator", async (ctx) => {

@@ -199,6 +199,11 @@ test("ask returns the result of the turn that has taken its message", async () =
     [0, 1],
     [0, 1],
   ]);
+  const tasks = await Promise.all((await chat.turns()).map((turn) => client.get(turn.task_id)));
+  assert.deepEqual(
+    tasks.map(({ takenBy }) => takenBy),
+    [id, id, null],
+  );
 });
 
 test("an exported turn replays what it has got from another conversation", async () => {
@@ -217,13 +222,16 @@ test("an exported turn replays what it has got from another conversation", async
 
 test("a failed turn is retried once, also if the response is lost, and the state is set", async (t) => {
   const chat = client.conversation("chat", randomUUID());
-  await assert.rejects(chat.get(), { status: 404 });
+  assert.equal(await chat.get(), null);
   await assert.rejects(chat.ask("flaky"), TaskFailed);
   const { id } = await (await breakingAt(t, "HTTP/1.1 201")).conversation("chat", chat.key).retry();
   assert.equal((await client.wait(id)).data, "re: flaky");
   assert.equal((await chat.turns()).length, 2);
   const { revision } = await chat.get();
   const change = { state: { lastOrder: 2n ** 60n }, history: [{ someField: 1 }] };
+  for (const invalid of [{ state: [1] }, { state: "x" }, { state: null }, { history: "abc" }, { history: null }]) {
+    await assert.rejects(chat.set(revision, invalid), { status: 422 }, JSON.stringify(invalid));
+  }
   await chat.set(revision, change);
   assert.deepEqual({ state: await chat.state(), history: await chat.history() }, change);
   await assert.rejects(chat.set(revision, { state: {} }), { status: 409 });

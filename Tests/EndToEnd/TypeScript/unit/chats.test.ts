@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { type Action, type Context, NonRetryableError, streamReply, TaskFailed, Worker } from "amas";
+import { type Action, Client, type Context, NonRetryableError, streamReply, TaskFailed, Worker } from "amas";
 import { Environment, type EnvironmentOptions } from "amas/testing";
 
 async function memory(ctx: Context): Promise<unknown> {
@@ -52,7 +52,7 @@ for (const interrupt of [false, true]) {
       assert.deepEqual(await env.conversation("chat", "a", { customer: "42" }).ask("one"), [null, false, "2 of 42"]);
       const second = await env.conversation("chat", "b", { customer: "42" }).ask("two");
       assert.deepEqual(second, [["one", "asked"], true, "4 of 42"]);
-      await assert.rejects(env.conversation("chat", "c", { customer: "7" }).ask("three"), /customer/);
+      await assert.rejects(env.conversation("chat", "c", { customer: "7" }).ask("three"), /only as shared/);
       await assert.rejects(env.conversation("chat", "d").ask("four"), /customer/);
       await env.conversation("chat", "a").delete();
       assert.equal((await env.conversation("memory", "42").state()).facts.length, 4);
@@ -96,7 +96,7 @@ for (const interrupt of [false, true]) {
       const second = await chat.send("second", { ifBusy: "steer", idempotencyKey: "k" });
       assert.equal(first.status, "waiting");
       await turn.send("go", "end");
-      assert.deepEqual([first.takenBy?.id, second.takenBy?.id, queued.takenBy], [turn.id, turn.id, undefined]);
+      assert.deepEqual([first.takenBy, second.takenBy, queued.takenBy], [turn.id, turn.id, null]);
       assert.equal(await first.result(), null);
       assert.deepEqual(await chat.ask("second", { idempotencyKey: "k" }), ["work", "first", "second"]);
       assert.deepEqual(await chat.ask("late", { ifBusy: "steer" }), ["late"]);
@@ -148,6 +148,8 @@ test("mistakes in the calls of chats fail the turn clearly", async () => {
     [(ctx) => ctx.conversation("memory", ctx.customer).state(), /ctx.customer is null/],
     [(ctx) => ctx.conversation("memory", "a", { share: true }), /no option share/],
     [(ctx) => ctx.conversation("memory", "a").ask("hi", { timeout: "1m" }), /number of seconds/],
+    [(ctx) => ctx.race("first", { steered: (ctx) => ctx.newMessages() }), /loser of a race/],
+    [(ctx) => ctx.race("first", { inner: (ctx) => ctx.step("look", () => ctx.newMessages()) }), /loser of a race/],
     [(ctx) => ctx.spawn("who", {}, { customer: "7" }), /customer/],
     [(ctx) => ctx.step("show", () => ctx.emitData("a b", 1)), /name "a b"/],
     [(ctx) => ctx.step("show", () => ctx.emitSource("")), /URL/],
@@ -191,7 +193,7 @@ test("a customer is inherited, stays, and is erased", async () => {
   const { status, conversations, tasks } = await env.eraseCustomer("42");
   assert.deepEqual([status, conversations, tasks], ["finished", 1, 5]);
   assert.deepEqual([await chat.history(), await other.history()], [[], ["one"]]);
-  await assert.rejects(chat.get(), { code: "not_found" });
+  assert.equal(await chat.get(), null);
   await assert.rejects(env.download(run.files[0]), { code: "not_found" });
 });
 
@@ -203,6 +205,9 @@ test("a failed turn is retried once, after its state has been repaired", async (
   const failed = await chat.send("hi", { context: { page: "/cart" }, user: "ann" });
   const { status, revision } = await chat.get();
   assert.equal(status, "failed");
+  for (const invalid of [{ state: [1] }, { state: "x" }, { state: null }, { history: "abc" }, { history: null }]) {
+    await assert.rejects(chat.set(revision, invalid), { status: 422 }, JSON.stringify(invalid));
+  }
   await chat.set(revision, { state: { isRepaired: true }, history: ["summary"] });
   await assert.rejects(chat.set(revision, { state: {} }), { code: "wrong_state" });
   const retried = await chat.retry();
@@ -210,6 +215,35 @@ test("a failed turn is retried once, after its state has been repaired", async (
   assert.equal((await chat.retry(failed.id)).id, retried.id);
   await assert.rejects(chat.retry(), { code: "wrong_state" });
   assert.deepEqual([await chat.history(), (await chat.get()).status], [["summary"], "idle"]);
+});
+
+test("an invalid customer is refused before any request", async () => {
+  const client = new Client({ url: "http://127.0.0.1:9", token: "key", retrySeconds: 0 });
+  for (const target of [client, create(steered)]) {
+    for (const customer of ["", "é".repeat(129), "a\nb", ".", "..", 42]) {
+      for (const call of [
+        () => target.submit("who", {}, { customer }),
+        () => target.conversation("chat", "a", { customer }),
+        () => target.upload(Buffer.from("a"), { name: "a.txt", customer }),
+        () => target.createFile(Buffer.from("a"), { name: "a.txt", customer }),
+        () => target.eraseCustomer(customer),
+      ]) {
+        await assert.rejects(async () => call(), /^TypeError: a customer must be/);
+      }
+    }
+  }
+});
+
+test("a taken message that passes its deadline is not retried", async () => {
+  const env = create(steered);
+  const chat = env.conversation("chat", "a");
+  const turn = await chat.send("work");
+  const message = await chat.send("more", { ifBusy: "steer", deadlineSeconds: 30, onDeadline: "cancel" });
+  await turn.send("go", "on");
+  await env.advance(60);
+  await turn.send("go", "end");
+  assert.deepEqual([await turn.result(), message.status], [["work", "more"], "cancelled"]);
+  await assert.rejects(chat.retry(), /handled twice/);
 });
 
 test("a turn with an unknown outcome is not retried", async () => {
