@@ -51,9 +51,11 @@ class MemoryWorker:
         """It has no exit code."""
 
     def crash(self) -> None:
-        """Its leases expire at once."""
+        """Its leases expire at once. Its held reports return, as a running function keeps its directory."""
         self._queue.call("crash", self._number)
         self._queue.crashed_workers.add(self._number)
+        for run in list(self._queue.runs.values()):
+            run.release(self._number)
 
     def stop(self) -> None:
         self._queue.call("stop", self._number)

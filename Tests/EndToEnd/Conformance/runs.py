@@ -68,10 +68,11 @@ class Run:
             # The number of replays, and so of repeated marks, depends on timing.
             if point.kind == "act" or not point.occurrence:
                 self.points.append(point)
-        if gate := self.gates.get(point):
-            gate.report = report
+            if gate := self.gates.get(point):
+                gate.report = report
+        if gate:
             gate.opened.wait()
-        if self.queue.is_closed:
+        if self.queue.is_closed or report.worker in self.queue.crashed_workers:
             return {}
         self.before_response()
         response = {}
@@ -84,6 +85,13 @@ class Run:
 
     def hold(self, kind: str, label: str, occurrence: int = 0) -> Gate:
         return self.gates.setdefault(Point(kind, label, occurrence), Gate())
+
+    def release(self, worker: int) -> None:
+        """Opens the gates that hold a report of this worker."""
+        with self._lock:
+            for gate in self.gates.values():
+                if gate.report and gate.report.worker == worker:
+                    gate.open()
 
     def fail(self, label: str, error: str, times: int = 1000, seconds: float = 0) -> None:
         failures = iter([{"error": error, "seconds": seconds}] * times)
