@@ -16,7 +16,9 @@ OPEN = """async (options) => {
     window.id = id;
     window.reply = {};
     window.leaving = new AbortController();
-    window.ending = chat.reply(id, (reply) => { window.reply = reply; }, { signal: leaving.signal });
+    // A turn and the message that it has taken end together, so the earlier reply may arrive last.
+    const show = (reply) => { if (window.id === id) window.reply = reply; };
+    window.ending = chat.reply(id, show, { signal: leaving.signal });
   };
 }"""
 
