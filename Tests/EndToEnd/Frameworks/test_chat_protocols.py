@@ -352,11 +352,19 @@ def test_a_steered_turn_gets_its_approval(steered, is_before_reply):
     assert (page.decide(True).read().shown, page.status) == (expected, "completed")
 
 
-def test_a_stopped_turn_keeps_its_steering_messages(steered):
+@pytest.mark.parametrize("is_reloaded", [False, True])
+def test_a_stopped_turn_is_retried_with_its_steering_messages(steered, is_reloaded):
     page, go = steered
     page.steer("milk").steer("sugar").holder.request("POST", "/chat/stop")
     assert (page.read().status, page.needs_reload) == ("cancelled", False)
     assert page.shown == reloaded(page).read().shown == ["tea", "milk", "sugar", "Wait. "]
+    if is_reloaded:
+        page = reloaded(page).read()
+    page.retry()
+    go("take")
+    expected = ["tea", "milk", "sugar", "Wait. Tea and milk and sugar"]
+    assert (page.read().shown, page.status, page.needs_reload) == (expected, "completed", False)
+    assert reloaded(page).read().shown == expected
 
 
 def test_a_token_steers_only_with_that_right(pages):

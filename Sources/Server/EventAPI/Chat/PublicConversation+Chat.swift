@@ -69,7 +69,11 @@ extension PublicConversation {
 
     func stopAll() async throws(Problem) -> Answer {
         // The newest first, so that no queued turn starts.
-        for turn in cluster.state.openPublicTurns(of: token).reversed() where turn.isFromToken { try await stop(turn) }
+        let open = cluster.state.openPublicTurns(of: token).reversed().filter(\.isFromToken)
+        // A steering message is retried with its turn only if that turn's stop cancels it. It needs a stop of its own
+        // if the turn has ended meanwhile.
+        let isSteering = { (turn: TurnRecord) in turn.offeredTo == open.last?.taskID }
+        for turn in open.filter({ !isSteering($0) }) + open.filter(isSteering) { try await stop(turn) }
         return Answer(status: 204)
     }
 

@@ -56,10 +56,7 @@ extension PublicConversation {
     /// Returns the new turn, or the same one if it is running or completed.
     func retryReply(of turn: Turn) async throws(Problem) -> Turn {
         guard turn.record.canBeRetried else { return turn }
-        // The retry of a stopped steering message repeats the turn and all of its steering messages.
-        let exchange = try await chatTurns(before: UInt64(turn.record.number) + 1, limit: 1).first
-        let stopped = exchange?.turn.key == turn.key ? exchange?.steering.last : nil
-        return try await self.turn(justSent: retry(stopped ?? turn).key)
+        return try await self.turn(justSent: retry(turn).key)
     }
 
     /// The newest retry of a turn, and the IDs of the tries before it.
