@@ -42,7 +42,7 @@ def everything(ctx):
     ctx.step("file", lambda: ctx.create_file(b"a letter", name=markers["created_file"]))
     ctx.emit(markers["stream"])
     logging.getLogger("drill").warning(markers["log"])
-    ctx.spawn(f"{PREFIX}_job", {"text": markers["child"]}).result()
+    ctx.join([ctx.spawn(f"{PREFIX}_job", {"text": markers["child"]})])
     if ctx.message == "wait":
         ctx.approval("refund", details={"text": markers["approval"]})
     if ctx.message == "fail":

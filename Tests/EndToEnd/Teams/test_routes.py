@@ -64,6 +64,7 @@ class World:
             "task_id": self.tasks,
             "schedule_id": [MARKER],
             "key": [MARKER],
+            "customer_id": [MARKER],
             "secret_name": [MARKER],
             "name": [owner.name],
             "team": [owner.team],
@@ -111,7 +112,7 @@ class World:
             eventually(lambda: owner.api("GET", "/notifications")["total"], "PostgreSQL")
             eventually(lambda: cluster.api("GET", "/cluster")["tasks"]["completed"] == 0, "the eviction")
         self.files.append(self.store_file("attached"))
-        completed = owner.submit(self.name, title=MARKER, depends_on=[archived], files=self.files[-1:])
+        completed = owner.submit(self.name, title=MARKER, customer=MARKER, depends_on=[archived], files=self.files[-1:])
         owner.complete(owner.claim(self.name, 30)[0], MARKER).require_success("complete")
         late = owner.submit(self.name, title=MARKER, deadline_seconds=0.1)
         cluster.wait_for(late)
@@ -145,6 +146,8 @@ class World:
             "task_id": self.tasks[1],
             "created_by": self.owner.name,
             "team": self.owner.team,
+            "user": self.owner.name,
+            "customer": MARKER,
             "q": MARKER,
             "queue": self.name,
             "version": self.name,

@@ -25,7 +25,7 @@ def test_a_step_keeps_its_version_prompt_and_model(cluster: Cluster, queue: RawQ
     assert (job["version"], job["prompt"], job["model"]) == ("v1", "first", "groq")
     assert (job["dry_replay"], job["features"]) == (
         False,
-        ["divergence", "tool_spans", "flush", "once", "tool_call_ids", "verdicts", "files", "directories"],
+        ["divergence", "tool_spans", "flush", "once", "tool_call_ids", "verdicts", "files", "directories", "chats"],
     )
     assert [entry["version"] for entry in queue.journal(task_id, "attempt")] == ["v1", "v1"]
 

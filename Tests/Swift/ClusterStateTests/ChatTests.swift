@@ -188,6 +188,25 @@ struct CustomerTests {
         #expect(try ["shared", "own"].allSatisfy { try !cluster.status($0).isTerminal })
     }
 
+    @Test("two conversations that one entry starts both run their turns, with the sender's customer")
+    func sentTurnsInOneEntry() throws {
+        var cluster = try Cluster.withChats()
+        var archive = MockArchive()
+        try cluster.sendTurn("sender", customer: "42")
+        let sender = try cluster.leaseTurn()
+        let keys = ["cart", "memory"]
+        var batch = CommandsBatched()
+        batch.commands = keys.map {
+            BatchedCommand(.sending(.turn($0, to: .chat($0)), .customer, by: sender), chain: 0)
+        }
+        #expect(try cluster.request(.commandsBatched(batch)).outcome == .batch([.done(count: 1), .done(count: 1)]))
+        try cluster.settle(with: &archive)
+        Invariants.check(cluster.state, "after the load")
+        let conversations = keys.compactMap { cluster.conversation(.chat($0)) }
+        #expect(Set(conversations.map(\.incarnation)).count == 2)
+        #expect(conversations.allSatisfy { $0.customer == "42" && $0.runningTurn == 1 })
+    }
+
     @Test("an erasure refuses its customer's new work until it has finished, and no other's")
     func erasure() throws {
         var cluster = try Cluster.withChats()

@@ -86,7 +86,7 @@ extension ClusterState {
 
     /// A placeholder, if PostgreSQL may have a conversation of this name.
     mutating func newConversation(_ name: ConversationName) -> ConversationRecord {
-        // Only reports share an entry, and a report never starts a conversation.
+        // The revision is the incarnation, so a further conversation of this entry gets its own from a load.
         if tables.conversations.rows.contains(NumberKey(currentRevision.rawValue)) {
             if hasIndependentBatchCommands || entry.replacesTrap { return provisionalPlaceholder(name, entry.tenant) }
             indexes.conversations.hasSharedIncarnation = true

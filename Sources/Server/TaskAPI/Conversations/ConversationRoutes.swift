@@ -108,7 +108,7 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                     .init(409, "The revision is not current, or a turn is unfinished.", schema: "Problem"),
                 ], handler: change),
             Route(
-                method: .get, path: "/api/v1/tasks/{task_id}/conversation", access: .needs(.executeTasks),
+                method: .get, path: "/api/v1/tasks/{task_id}/conversation", access: .needsForTask(.executeTasks),
                 operation: "read_task_conversation",
                 summary: "Get the conversation of a turn or of a turn's descendant.",
                 responses: [.init(200, "The conversation.", schema: "ConversationSummary")],

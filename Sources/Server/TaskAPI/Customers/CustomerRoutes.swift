@@ -100,7 +100,8 @@ package struct CustomerRoutes: RouteGroup, RequestHandler {
         var own = visible
         own.owner = customer.ownership
         guard try await firstConversation(own, in: state) == nil,
-            let other = try await firstConversation(visible, in: state)
+            let other = try await firstConversation(visible, in: state),
+            (try? await submission.requireAccess(to: other, for: [.executeTasks, .readTasks], call)) != nil
         else { return }
         let owner = other.team.isEmpty ? "the user \(other.user)" : "the team \(other.team)"
         throw Problem(

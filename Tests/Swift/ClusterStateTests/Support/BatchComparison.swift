@@ -35,7 +35,10 @@ struct BatchComparison {
         let count = 1 + generator.random.below(8)
         for place in 1...count {
             var command = generator.batchedCommand(single.state, isLast: place == count)
-            while place > 1, Self.namesEpoch(in: command, after: origin.index, entries: count) {
+            while place > 1,
+                Self.namesEpoch(in: command, after: origin.index, entries: count)
+                    || Self.needsSecondIncarnation(command, in: single, since: origin)
+            {
                 command = generator.batchedCommand(single.state, isLast: place == count)
             }
             let outcome = brokenChains.contains(command.chain) ? nil : try single.applyAlone(command)
@@ -61,6 +64,20 @@ struct BatchComparison {
     private static func namesEpoch(in command: BatchedCommand, after origin: LogIndex, entries: Int) -> Bool {
         let text = command.textFormatString()
         return (1...UInt64(entries)).contains { text.contains("epoch: \(origin.rawValue + $0)\n") }
+    }
+
+    /// An incarnation is the revision of an entry, so a further new conversation in it waits for a load, which gives it
+    /// another one. `CustomerTests.sentTurnsInOneEntry` covers that.
+    private static func needsSecondIncarnation(
+        _ command: BatchedCommand, in cluster: Cluster, since origin: ClusterState
+    )
+        -> Bool
+    {
+        guard case .childSpawned(let child) = command.body, child.targetCode != .origin,
+            cluster.conversation(child.turn.name) == nil,
+            !cluster.state.mayBeArchived(child.turn.name, tenant: "default")
+        else { return false }
+        return cluster.state.tables.conversations.rows.contains { origin.tables.conversations[$0.key] == nil }
     }
 
     private mutating func note(_ command: BatchedCommand, _ outcome: Outcome?) {
