@@ -196,7 +196,7 @@ struct CustomerTests {
         let sender = try cluster.leaseTurn()
         let keys = ["cart", "memory"]
         var batch = CommandsBatched()
-        batch.commands = keys.map {
+        batch.commands = keys.compactMap {
             BatchedCommand(.sending(.turn($0, to: .chat($0)), .customer, by: sender), chain: 0)
         }
         #expect(try cluster.request(.commandsBatched(batch)).outcome == .batch([.done(count: 1), .done(count: 1)]))

@@ -2,13 +2,18 @@
 
 export interface Schemas {
   "AGUIRequest": {
+    "context"?: unknown;
+    "forwardedProps"?: unknown;
     "messages": Array<Record<string, unknown>>;
     "resume"?: unknown;
     "runId": string;
     "threadId": string;
   };
   "AISDKRequest": {
+    "context"?: unknown;
+    "if_busy"?: "queue" | "reject" | "steer";
     "messages": Array<Record<string, unknown>>;
+    "trigger"?: string;
   };
   "APIKey": {
     "created_at"?: string;
@@ -408,6 +413,10 @@ export interface Schemas {
       "prompt_tokens"?: number;
       "total_tokens"?: number;
     };
+  };
+  "ChatFeedback": {
+    "id": string;
+    "rating": "down" | "up";
   };
   "ChatMessages": {
     "messages": Array<Record<string, unknown>>;
@@ -1526,6 +1535,7 @@ export interface Schemas {
     "agent": string;
     "budget_usd"?: number;
     "connections"?: number;
+    "customer"?: string;
     "file_megabytes"?: number;
     "key": string;
     "message_bytes"?: number;
@@ -1533,6 +1543,7 @@ export interface Schemas {
     "messages_per_minute"?: number;
     "queued_turns"?: number;
     "seconds"?: number;
+    "steer"?: boolean;
     "team"?: string;
     "user"?: string;
   };
@@ -4093,6 +4104,8 @@ export interface Operations {
         "from"?: string;
         "to"?: string;
         "customer"?: string;
+        "customer_user"?: string;
+        "customer_team"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4112,6 +4125,8 @@ export interface Operations {
         "from"?: string;
         "to"?: string;
         "customer"?: string;
+        "customer_user"?: string;
+        "customer_team"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4134,6 +4149,8 @@ export interface Operations {
         "from"?: string;
         "to"?: string;
         "customer"?: string;
+        "customer_user"?: string;
+        "customer_team"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4155,6 +4172,8 @@ export interface Operations {
         "from"?: string;
         "to"?: string;
         "customer"?: string;
+        "customer_user"?: string;
+        "customer_team"?: string;
         "user"?: string;
         "key"?: string;
         "team"?: string;
@@ -4593,6 +4612,12 @@ export interface Operations {
   "POST /api/v1/chat/ai-sdk": {
     "options": {
       "body": Schemas["AISDKRequest"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/chat/feedback": {
+    "options": {
+      "body": Schemas["ChatFeedback"];
     };
     "response": null;
   };
