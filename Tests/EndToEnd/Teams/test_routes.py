@@ -31,6 +31,7 @@ TASK_PARAMETERS = {
 }
 TEAM_PARAMETERS = TASK_PARAMETERS | {"agent_id", "queue", "integration_id", "server_name", "team"}
 BODIES = {
+    "change_conversation": {"revision": "1", "state": {}},
     "change_queue": {"max_per_minute": 1},
     "deploy_queue": {"version": "v1", "force": True},
     "move_task": {"version": "v1", "force": True},
