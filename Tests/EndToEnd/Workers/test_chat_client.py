@@ -1,7 +1,7 @@
 """The Python clients' calls for customers, steering and repair, against real nodes."""
 
 import asyncio
-import time
+from unittest import mock
 
 import amas
 import pytest
@@ -38,11 +38,13 @@ def test_a_slow_erasure_raises_at_its_timeout_and_continues(client, serve):
     customer = unique("customer_")
     task = client.run(serve(lambda ctx: None), customer=customer, timeout=TIMEOUT)
     dependent = client.submit(serve(lambda ctx: ctx.receive("go")), depends_on=[task.id])
-    began = time.monotonic()
-    with pytest.raises(TimeoutError, match="still running"):
-        client.erase_customer(customer, timeout=1)
-    # Without `Prefer`, the node would hold the request for 20 s.
-    assert time.monotonic() - began < 15
+    with (
+        mock.patch.object(client._transport, "call", wraps=client._transport.call) as call,
+        pytest.raises(TimeoutError, match="still running"),
+    ):
+        client.erase_customer(customer, timeout=0)
+    # Without `Prefer`, the node would hold the request beyond the timeout.
+    assert [(each.args[0], each.args[3]) for each in call.call_args_list] == [("DELETE", {"Prefer": "wait=0"})]
     client.send(dependent.id, "go", True)
     assert client.erase_customer(customer, timeout=TIMEOUT)["status"] == "finished"
 

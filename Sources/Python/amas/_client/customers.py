@@ -39,7 +39,7 @@ class Client(base.Client):
 
     def _erasure(self, method: str, path: str, deadline: float) -> dict[str, Any]:
         wait = int(max(0, min(ERASURE_POLL_SECONDS, deadline - time.monotonic())))
-        # Without it, a node holds a DELETE for longer than the load balancer allows.
+        # Also with 0, because a node holds a DELETE without it for 4 s, which may pass the deadline.
         headers = {"Prefer": f"wait={wait}"}
         retry = within(self._retry_seconds + wait)
         return dict(self._transport.call(method, path, b"", headers, timeout=REQUEST_SECONDS + wait, retry=retry))

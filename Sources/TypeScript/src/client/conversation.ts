@@ -131,7 +131,8 @@ export class Conversation {
    * @param change The JSON of the new `state`, of the new `history`, or both.
    */
   async set(revision: string, change: ConversationChange): Promise<Json> {
-    const request = withTimeForCopies(once({ revision, ...change }));
+    // The node reads the whole history, so the request needs as much time as one with files.
+    const request = withTimeForCopies(once({ revision, ...change }), true);
     const document = await this.#connection.call("PATCH", this.#path + query(this.#owner), request);
     return withFiles(document, this.#connection.files);
   }

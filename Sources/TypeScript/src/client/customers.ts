@@ -6,8 +6,6 @@ import { type Connection, now, type WaitOptions } from "./connection.ts";
 import type { Owner } from "./conversation.ts";
 import { LONG_POLL_SECONDS, query, SHORTEST_POLL_SECONDS } from "./requests.ts";
 
-/** How long a node may hold the request that starts an erasure. */
-const START_SECONDS = 20;
 const CUSTOMER_BYTES = 256;
 
 /** The API's document of an erasure, with the numbers of what it has erased. */
@@ -43,7 +41,7 @@ export async function eraseCustomer(
   function request(method: string): Promise<Json> {
     const wait = Math.floor(Math.max(0, Math.min(LONG_POLL_SECONDS, deadline - now())));
     const headers = { prefer: `wait=${wait}` };
-    return connection.call(method, path, { headers, timeoutSeconds: REQUEST_SECONDS + START_SECONDS, signal });
+    return connection.call(method, path, { headers, timeoutSeconds: REQUEST_SECONDS + wait, signal });
   }
   let erasure: Erasure = await request("DELETE");
   while (erasure.status !== "finished") {
