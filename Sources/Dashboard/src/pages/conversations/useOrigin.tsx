@@ -1,17 +1,18 @@
 import type { ReactNode } from "react";
 import { api } from "../../api/client";
 import { orMissing } from "../../api/http";
-import type { Task } from "../../api/resources";
-import { useAccount } from "../../api/session";
+import { type Task, useTaskPermission } from "../../api/resources";
 import { useResource } from "../../api/useResource";
 import { describe } from "../../components/Feedback";
 import { revealed } from "../../json";
 import { ConversationLink, CustomerLink } from "./names";
 
 /** The facts that name a task's customer and conversation. They are links if the user may read the conversation. */
-export function useOrigin({ task_id, execution_metadata: { customer } }: Task): Record<string, ReactNode> {
-  const { may } = useAccount();
-  const { data: conversation, error } = useResource(may("task:execute") ? task_id : undefined, () =>
+export function useOrigin(task: Task): Record<string, ReactNode> {
+  const { task_id } = task;
+  const { customer } = task.execution_metadata;
+  const mayRead = useTaskPermission()("task:execute", task);
+  const { data: conversation, error } = useResource(mayRead ? task_id : undefined, () =>
     orMissing(api("GET /api/v1/tasks/{task_id}/conversation", { path: { task_id } })),
   );
   return {
