@@ -103,6 +103,17 @@ extension ClusterState {
         }
     }
 
+    /// A task that comes back from PostgreSQL spends the budgets of its ancestors again, so they must not be evicted.
+    mutating func keepFinishedAncestors(of key: TaskKey, _ revived: TaskRecord) {
+        for ancestor in revived.ancestors(of: key) {
+            guard var record = tables.tasks[ancestor], record.evictAt != 0, hasUnfinishedDescendants(ancestor) else {
+                continue
+            }
+            record.evictAt = 0
+            putTask(record, at: ancestor)
+        }
+    }
+
     // MARK: Cancelling
 
     /// Whether a cancellation of the task would reach an unfinished descendant.

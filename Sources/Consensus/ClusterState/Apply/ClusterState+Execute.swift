@@ -67,6 +67,7 @@ extension ClusterState {
         removeDeadLetter(key)
         touch(&record)
         startRun(&record, at: key, spec, dependencies)
+        if !isLive, supportsChats { keepFinishedAncestors(of: key, record) }
         if command.resumption.budgetMicroUsd > 0 {
             let holder = budgetHolder(of: key, record, spec).key
             setBudget(of: holder, to: command.resumption.budgetMicroUsd, by: command.requestedBy)
