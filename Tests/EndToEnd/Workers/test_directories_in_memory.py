@@ -75,10 +75,11 @@ def test_only_changes_are_sent_and_a_replay_without_a_new_function_reads_nothing
     assert run.status == "completed"
 
 
-def test_a_long_history_has_few_packs_and_does_not_rewrite_a_large_one(env):
+@pytest.mark.parametrize("large", [14, MOST_PACKS - 2, MOST_PACKS])
+def test_a_long_history_has_few_packs_and_does_not_rewrite_a_large_one(env, large):
     def agent(ctx):
         for number in range(100):
-            ctx.step("add", append, ctx, "x" * (1_000_000 if number == 14 else 1), str(number))
+            ctx.step("add", append, ctx, "x" * (1_000_000 if number == large else 1), str(number))
         ctx.delay(1)
         return len(ctx.step(LOOK, os.listdir, ctx.directory))
 
@@ -88,7 +89,8 @@ def test_a_long_history_has_few_packs_and_does_not_rewrite_a_large_one(env):
         max(len(each["directory"]["packs"]) for each in run._task.checkpoints.values() if "directory" in each)
         == MOST_PACKS
     )
-    assert sum("files/14" in members_of(pack) for pack in packs_of(env)) == 1
+    assert sum(f"files/{large}" in members_of(pack) for pack in packs_of(env)) == 1
+    assert sum(len(members_of(pack)) for pack in packs_of(env)) <= 2 * 100
 
 
 def test_two_changes_within_one_tick_are_both_stored(env, monkeypatch):

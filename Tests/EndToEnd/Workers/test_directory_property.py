@@ -17,7 +17,7 @@ MOST_KILLS = 12
 def test_kills_do_not_change_the_final_tree(seed, kills, tmp_path, monkeypatch):
     monkeypatch.setenv("AMAS_DIRECTORY_ROOT", str(tmp_path / "root"))
     # A short list makes the runs merge their packs.
-    monkeypatch.setattr("amas._checkpoints.directory.trees.MOST_PACKS", 16 if seed % 3 else 3)
+    monkeypatch.setattr("amas._checkpoints.directory.trees.MOST_PACKS", 32 if seed % 3 else 3)
     rng = random.Random(seed)
     program = generate(seed, may_fail=True)
     tree, seen = expected(program, tmp_path)

@@ -93,7 +93,7 @@ def test_a_directory_needs_the_rights_of_an_export(cluster, queue):
     other_id = queue.submit()
     commit(queue, queue.job(None), "edit", pack)
     assert cluster.send("GET", f"/api/v1/tasks/{other_id}/directory/{pack}").status == 410, "naming grants nothing"
-    too_many = queue.post("checkpoint", job, name="more", value=None, directory={"packs": [pack] * 17})
+    too_many = queue.post("checkpoint", job, name="more", value=None, directory={"packs": [pack] * 33})
     assert problem(too_many)[0] in (400, 422)
 
 

@@ -1,7 +1,7 @@
 import SwiftProtobuf
 
 extension DirectorySnapshot {
-    public static let maximumPacks = 16
+    public static let maximumPacks = 32
     public static let maximumChangedPaths = 50
     public static let changedPathBytes = 2_048
 

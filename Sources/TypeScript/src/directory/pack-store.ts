@@ -11,9 +11,7 @@ import { indexOf, PACK_TYPE, type PackIndex, treeOf } from "./pack-files.ts";
 import { InvalidArchive } from "./tar.ts";
 import type { Item, Tree } from "./tree.ts";
 
-const MOST_PACKS = 16;
-/** A merge takes in the next older pack unless that is this many times larger than all newer ones together. */
-const TIER_FACTOR = 2;
+const MOST_PACKS = 32;
 const DOWNLOAD_TRIES = 5;
 
 /** The IDs of packs, oldest first. */
@@ -80,15 +78,14 @@ export class PackStore {
   /** The packs that the next snapshot keeps. Its new pack replaces the others. */
   async keptOf(snapshot: Snapshot): Promise<Snapshot> {
     if (snapshot.length < MOST_PACKS) return snapshot;
-    let count = snapshot.length;
+    const costs: number[] = [];
     let mergedBytes = 0;
     for (const id of snapshot.toReversed()) {
-      const { bytes } = await this.#load(id);
-      if (count < MOST_PACKS && bytes > TIER_FACTOR * mergedBytes) break;
-      mergedBytes += bytes;
-      count--;
+      mergedBytes += (await this.#load(id)).bytes;
+      // With n free places, about n * n / 2 further packs can be written before this merge's result is rewritten.
+      costs.push(mergedBytes / (costs.length + 1) ** 2);
     }
-    return snapshot.slice(0, count);
+    return snapshot.slice(0, -1 - costs.indexOf(Math.min(...costs)));
   }
 
   /** Returns the pack's ID. It waits while the file store is down. */

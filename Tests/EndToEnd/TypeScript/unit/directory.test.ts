@@ -134,7 +134,7 @@ describe("content", () => {
     assert.deepEqual([await run.result(), await textsOf(run)], [5, { file: "e" }]);
   });
 
-  test("a snapshot has at most 16 packs, and keeps its large first one", async () => {
+  test("a snapshot has at most 32 packs, and keeps its large first one", async () => {
     const agent = async (ctx) => {
       await ctx.step("base", () => append(ctx, randomBytes(100_000), "base"));
       for (let count = 0; count < 40; count++) {
@@ -148,7 +148,7 @@ describe("content", () => {
     const run = await runOf(agent);
     const snapshots = await run.result();
     assert.equal(snapshots.length, 41);
-    assert.equal(Math.max(...snapshots.map(({ length }) => length)), 16);
+    assert.equal(Math.max(...snapshots.map(({ length }) => length)), 32);
     assert.equal(new Set(snapshots.map(([first]) => first)).size, 1);
     assert.deepEqual(Object.keys(await run.directory()).sort(), ["39", "base"]);
   });

@@ -3,12 +3,13 @@
 import stat
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from itertools import accumulate, takewhile
 from typing import NamedTuple
 
 FILES: str = "files"
 HOME: str = "home"
 AREAS: tuple[str, ...] = (FILES, HOME)
-MOST_PACKS: int = 16
+MOST_PACKS: int = 32
 # A tar header with its extended header.
 HEADER_BYTES: int = 1_536
 # In a list that is half full, a new pack replaces the newest ones if it is this many times larger.
@@ -105,20 +106,18 @@ def has_parent(tree: Tree, path: str) -> bool:
 
 def packs_to_keep(packs: Sequence[Pack], tree: Tree, changes: Pack) -> int:
     """How many of the oldest packs stay in the next snapshot. The new pack takes in the live content of the others."""
-    kept = len(packs)
-    if kept < MOST_PACKS // 2:
-        return kept
-    size = _live_bytes(changes, tree)
-    if kept < MOST_PACKS:
-        # A large pack at the end of the list would be rewritten by the next merge.
-        allowance = size // ABSORBING_RATIO
-        while kept and (allowance := allowance - _live_bytes(packs[kept - 1], tree)) >= 0:
-            kept -= 1
-        return kept
-    while kept >= MOST_PACKS or (kept and _live_bytes(packs[kept - 1], tree) <= size):
-        kept -= 1
-        size += _live_bytes(packs[kept], tree)
-    return kept
+    if len(packs) < MOST_PACKS // 2:
+        return len(packs)
+    # A large pack at the end of a long list would be rewritten by the next merge, so it takes in the small ones.
+    allowance = _live_bytes(changes, tree) // ABSORBING_RATIO
+    newest_first = (_live_bytes(pack, tree) for pack in reversed(packs))
+    if len(packs) < MOST_PACKS:
+        return len(packs) - sum(1 for _ in takewhile(lambda total: total <= allowance, accumulate(newest_first)))
+    totals = list(accumulate(newest_first))
+    # With n free places, about n * n / 2 further packs can be written before this merge's result is rewritten.
+    cheapest = min(range(1, len(packs) + 1), key=lambda count: totals[count - 1] / count**2)
+    absorbed = sum(total <= allowance for total in totals)
+    return min(len(packs) - max(cheapest, absorbed), MOST_PACKS - 1)
 
 
 def _live_bytes(pack: Pack, tree: Tree) -> int:
