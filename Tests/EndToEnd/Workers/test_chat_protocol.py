@@ -59,6 +59,9 @@ def test_conversations_and_tasks_are_found_by_key_customer_and_failure(cluster, 
     assert keys(cluster, f"customer={quote(label)}") == sorted(["k", key])
     assert keys(cluster, f"key={quote(key)}") == keys(cluster, f"agent={queue.name}&status=failed") == [key]
     assert keys(cluster, f"key={quote(key)}&team=nobody") == keys(cluster, f"key={quote(key[:-1])}") == []
+    # The rows of an earlier release have no digest of their key.
+    cluster.psql("-c", f"UPDATE conversations SET key_digest = NULL WHERE agent = '{queue.name}'")
+    assert keys(cluster, f"key={quote(key)}") == [key]
     assert sorted(queue.listed(f"customer={quote(label)}")) == tasks
     summary = cluster.api("GET", f"/tasks/{tasks[1]}/conversation")
     assert (summary["key"], summary["customer"], summary["status"]) == (key, label, "failed")

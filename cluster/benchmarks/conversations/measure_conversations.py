@@ -71,7 +71,7 @@ def measure_idle(cluster: Cluster, client: amas.Client, count: int) -> None:
 
 
 def measure_search(cluster: Cluster, client: amas.Client) -> None:
-    """The operator sees all owners, so a search by key tries every agent and owner."""
+    """The searches name no agent and no owner."""
     for sample in range(IDLE_SAMPLES):
         client.conversation("support", f"found{sample}", customer=f"found{sample}").ask("Where is my order?")
     evict_all(cluster)

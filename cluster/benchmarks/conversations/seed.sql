@@ -11,9 +11,9 @@ ORDER BY 2;
 
 INSERT INTO conversations
     (name_digest, incarnation, mark, is_deleted, tenant, agent, owner_user, owner_team, revision, expires_at,
-     customer_digest)
+     customer_digest, key_digest)
 SELECT copies.name_digest, n, mark, false, tenant, agent || n % 10, owner_user || n / 10 % 100, owner_team, n, expires_at,
-    sha256(int8send(n / 5))
+    sha256(int8send(n / 5)), sha256(copies.name_digest)
 FROM original, copies;
 
 INSERT INTO conversation_rows (name_digest, incarnation, kind, number, tenant, task_id, key_id, data)

@@ -64,8 +64,15 @@ extension ConversationStore {
         var sql = BoundSQL()
         var conditions = filter.conditions(&sql)
         if let key = filter.key {
-            let digests = try await possibleDigests(ofKey: key, filter, in: state).map { PostgresValue.bytea($0.bytes) }
-            conditions.append("name_digest = ANY (\(sql.bind(.array(.bytea, digests))))")
+            var matches: [String] = []
+            if state.supportsChats {
+                matches.append("key_digest = \(sql.bind(.bytea(Self.keyDigest(key, tenant: filter.tenant))))")
+            }
+            if try await hasRowsWithoutKeyDigest(in: state) {
+                let digests = try await possibleDigests(ofKey: key, filter, in: state)
+                matches.append("name_digest = ANY (\(sql.bind(.array(.bytea, digests.map { .bytea($0.bytes) }))))")
+            }
+            conditions.append("(\(matches.joined(separator: " OR ")))")
         }
         if let start {
             let place = [start.revision, start.incarnation].map { sql.bind(.unsigned($0)) }
@@ -74,7 +81,20 @@ extension ConversationStore {
         return try await heads(conditions, order: "revision DESC, incarnation DESC", limit: limit, sql, in: state)
     }
 
-    /// PostgreSQL has a key only sealed and within the digest of a whole name. So this tries the key with every agent
+    /// The digest of a name without an agent and an owner.
+    static func keyDigest(_ key: String, tenant: String) -> [UInt8] {
+        ConversationDigest(.with { $0.key = key }, tenant: tenant).bytes
+    }
+
+    /// A row gets the digest of its key when it is next written at state machine version 14.
+    private func hasRowsWithoutKeyDigest(in state: ClusterState) async throws(StorageError) -> Bool {
+        guard state.supportsChats else { return true }
+        let statement = PostgresStatement(
+            "SELECT mark FROM conversations WHERE key_digest IS NULL AND NOT is_deleted ORDER BY mark LIMIT 1")
+        return try await read([statement], in: state)[0].first != nil
+    }
+
+    /// An older row has a key only sealed and within the digest of a whole name. So this tries the key with every agent
     /// and owner, which it finds by skipping through their indexes.
     private func possibleDigests(ofKey key: String, _ filter: ConversationFilter, in state: ClusterState)
         async throws(StorageError) -> [ConversationDigest]

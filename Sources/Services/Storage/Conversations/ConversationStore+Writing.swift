@@ -77,7 +77,7 @@ extension ConversationStore {
     /// The columns that describe a conversation, in the version of the schema that the state uses.
     private static func detailColumns(in state: ClusterState) -> [String] {
         ["tenant", "agent", "owner_user", "owner_team", "revision", "expires_at"]
-            + (state.supportsChats ? ["customer_digest", "is_failed"] : [])
+            + (state.supportsChats ? ["customer_digest", "is_failed", "key_digest"] : [])
     }
 
     private static func replacingName(in state: ClusterState) -> String {
@@ -122,6 +122,7 @@ extension ConversationStore {
                 $0.customer.isEmpty ? .null : .bytea(Customer.digest(ofLabel: $0.customer, tenant: $0.tenant))
             }
             details += [.array(.bytea, customers), numbers { state.status(of: $0) == .failed ? 1 : 0 }]
+            details.append(.array(.bytea, heads.map { .bytea(keyDigest($0.name.key, tenant: $0.tenant)) }))
         }
         let predecessors = """
             INSERT INTO conversation_erasures SELECT h.*, '' FROM unnest($1::bytea[], $2::bigint[]) AS h (digest, incarnation)
@@ -139,7 +140,7 @@ extension ConversationStore {
                 name_digest, incarnation, \(detailColumns(in: state).joined(separator: ", ")), mark, is_deleted)
             SELECT *, $9, false FROM unnest(
                 $1::bytea[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::bigint[]
-                \(state.supportsChats ? ", $10::bytea[], $11::bigint[]::int[]::boolean[]" : ""))
+                \(state.supportsChats ? ", $10::bytea[], $11::bigint[]::int[]::boolean[], $12::bytea[]" : ""))
             \(replacingName(in: state))
             """
         return [

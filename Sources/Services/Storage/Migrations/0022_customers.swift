@@ -1,12 +1,14 @@
 import Postgres
 
 extension StorageSchema {
-    /// Finds the data of a customer, and the conversations whose last turn has failed (`design/conversations.md`).
+    /// Finds the data of a customer, and conversations by their key or a failed last turn (`design/conversations.md`).
     static let customers = PostgresMigration(
         number: 22, name: "customers",
         sql: #"""
-            -- Both are cleared when the conversation is deleted.
-            ALTER TABLE conversations ADD customer_digest bytea, ADD is_failed boolean;
+            -- All three are cleared when the conversation is deleted.
+            ALTER TABLE conversations ADD customer_digest bytea, ADD is_failed boolean, ADD key_digest bytea;
+            CREATE INDEX conversations_by_key ON conversations (key_digest) WHERE key_digest IS NOT NULL;
+            CREATE INDEX conversations_without_key ON conversations (mark) WHERE key_digest IS NULL AND NOT is_deleted;
             CREATE INDEX conversations_by_customer ON conversations (customer_digest, revision, incarnation)
                 WHERE customer_digest IS NOT NULL;
             CREATE INDEX conversations_failed ON conversations (revision, incarnation) WHERE is_failed;
