@@ -19,8 +19,8 @@ import {
   type WaitOptions,
   withTimeForCopies,
 } from "./connection.ts";
-import { Conversation, type ConversationOptions, type Owner } from "./conversation.ts";
-import { checkCustomer, type Erasure, eraseCustomer } from "./customers.ts";
+import { Conversation, type ConversationOptions } from "./conversation.ts";
+import { checkCustomer, type Erasure, eraseCustomer, type Owner } from "./customers.ts";
 import { query, SHORTEST_POLL_SECONDS, strongQuery, taskPath } from "./requests.ts";
 import { readEvents, Stream } from "./streams.ts";
 

@@ -5,13 +5,8 @@ import { restoreItems } from "../values/history-items.ts";
 import type { Json } from "../values/json.ts";
 import type { Task, TaskFields } from "../values/task.ts";
 import { bodyOf, type Connection, type Destination, once, type WaitOptions, withTimeForCopies } from "./connection.ts";
-import { checkCustomer } from "./customers.ts";
+import { checkCustomer, type Owner } from "./customers.ts";
 import { conversationPath, query } from "./requests.ts";
-
-export interface Owner {
-  team?: string;
-  user?: string;
-}
 
 export interface ConversationOptions extends Owner {
   /** Labels the conversation, its turns and its files. A conversation's first label stays. */

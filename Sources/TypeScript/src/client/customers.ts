@@ -3,10 +3,15 @@
 import { REQUEST_SECONDS, sleep } from "../transport/http-failover.ts";
 import type { Json } from "../values/json.ts";
 import { type Connection, now, type WaitOptions } from "./connection.ts";
-import type { Owner } from "./conversation.ts";
 import { LONG_POLL_SECONDS, query, SHORTEST_POLL_SECONDS } from "./requests.ts";
 
 const CUSTOMER_BYTES = 256;
+
+/** Who owns a customer or a conversation. The default is the caller. */
+export interface Owner {
+  team?: string;
+  user?: string;
+}
 
 /** The API's document of an erasure, with the numbers of what it has erased. */
 export interface Erasure {
