@@ -1,12 +1,15 @@
 """All tests share one cluster, in which each node has its own wall clock."""
 
+import base64
+import json
 import os
 import signal
 import struct
+import time
 from pathlib import Path
 
 import pytest
-from harness import NODES, PROJECT, eventually, execute, free_port_range, running_cluster, unique
+from harness import NODES, PASSWORD, PROJECT, eventually, execute, free_port_range, running_cluster, unique
 
 LAUNCHER = """#!/bin/sh
 export LD_PRELOAD="{directory}/wall-clock.so" WALL_CLOCK_OFFSET_FILE="{directory}/$1"
@@ -47,6 +50,19 @@ class Clocks:
         # A jump that coincides with an election counts as an outage, which only the lag shows.
         jump = clock["deletion_lag_seconds"] + min(0, clock["unsettled_jump_seconds"])
         return not status["alarms"] and abs(jump - seconds) < 600
+
+    def reset(self):
+        """`follows` misses a jump of a few minutes, and a login from during one may be refused afterwards."""
+        self.shift_all(0)
+        name = unique("user")
+        self.cluster.create_user(name, "user")
+        eventually(lambda: all(abs(self.login_time(node, name) - time.time()) < 60 for node in NODES), "the real time")
+
+    def login_time(self, node, name):
+        body = {"name": name, "password": PASSWORD}
+        reply = self.cluster.send("POST", "/api/v1/auth/login", body, url=self.cluster.node_url(node))
+        claims = reply.require_success("login").json["access_token"].split(".")[1]
+        return json.loads(base64.urlsafe_b64decode(claims + "=="))["iat"]
 
 
 class Agent:
@@ -110,4 +126,4 @@ def cluster(directory):
 def clocks(cluster, directory):
     clocks = Clocks(cluster, directory)
     yield clocks
-    clocks.shift_all(0)
+    clocks.reset()
