@@ -48,11 +48,11 @@ def cluster(provider):
 
 @pytest.fixture
 def start(cluster):
-    """Starts a program that reaches the cluster through its load balancer."""
+    """Starts a program that reaches the cluster at `url`, by default through its load balancer."""
     with contextlib.ExitStack() as stack:
 
-        def run(script, *arguments):
-            environment = os.environ | {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
+        def run(script, *arguments, url=cluster.url):
+            environment = os.environ | {"AMAS_URL": url, "AMAS_TOKEN": cluster.key}
             process = subprocess.Popen([sys.executable, "-B", script, *arguments], env=environment)
             stack.callback(process.wait)
             stack.callback(process.kill)
@@ -81,7 +81,9 @@ def test_a_visitor_gets_the_agent_s_file_after_the_death_of_the_worker_and_a_nod
     receipt.write_bytes(pdf("One bag, 120 EUR"))
     port = cluster.port + 82
     worker_script = Path(__file__).with_name("claims_worker.py")
-    worker = start(worker_script)
+    # The leader dies with the model call, whose worst case has reserved the whole budget of the visitor's token.
+    leader = cluster.leader()
+    worker = start(worker_script, url=cluster.node_url(leader))
     start(PROJECT / "docs/examples/browser_chat.py", str(port))
     eventually(lambda: is_listening(port) and cluster.send("GET", "/api/v1/agents/chat").status == 200, "the example")
 
@@ -91,7 +93,7 @@ def test_a_visitor_gets_the_agent_s_file_after_the_death_of_the_worker_and_a_nod
     page.get_by_role("button", name="Send").click()
     assert provider.script.held.wait(SECONDS)
     worker.kill()
-    cluster.stop(cluster.leader(), signal.SIGKILL)
+    cluster.stop(leader, signal.SIGKILL)
     provider.script.released.set()
     start(worker_script)
 

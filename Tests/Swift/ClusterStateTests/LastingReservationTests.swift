@@ -59,10 +59,11 @@ struct LastingReservationTests {
         #expect(cluster.state.tables.reservations.count == 0)
     }
 
-    @Test("a dead node's call holds the token until its timeout, is then charged, and a late booking replaces that")
+    @Test("a dead node's call counts at its estimate and delays no other call, and a late booking replaces that")
     mutating func deadNode() throws {
         try cluster.leave(2)
-        #expect(unreserved("second") == 40)
+        let remaining = try #require(cluster.state.remainingBudget(of: key("second")))
+        #expect(remaining.left == 80 && remaining.unreserved == 80)
         #expect(cluster.state.reserved(of: .task(key("first"))) == 0)
         try pass(seconds: 61)
         #expect(unreserved("second") == 80 && spent == 20)

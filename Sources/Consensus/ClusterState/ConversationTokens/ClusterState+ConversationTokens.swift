@@ -147,7 +147,8 @@ extension ClusterState {
         }
         let callers = indexes.waits.tokenReserving.tasks(under: id).compactMap { tables.tasks[$0] }
         let held = callers.reduce(reserved(of: .token(id))) { $0.addingSaturated(reservedBudget(of: $1)) }
-        budget.left = min(budget.left, token.budgetLeft)
-        budget.unreserved = min(budget.unreserved, token.budgetLeft - min(token.budgetLeft, held))
+        let left = token.budgetLeft.subtractingSaturated(interruptedCost(ofToken: id))
+        budget.left = min(budget.left, left)
+        budget.unreserved = min(budget.unreserved, left.subtractingSaturated(held))
     }
 }

@@ -10,13 +10,20 @@ extension ClusterState {
 
     public var keepsReservations: Bool { machineVersion >= Self.lastingReservationsSince }
 
-    /// What the running model calls have reserved of a budget, in micro-dollars.
+    /// What the running model calls have reserved of a budget, in micro-dollars. A dead node's calls are left out,
+    /// because the calls that repeat them after a failover would otherwise wait for their timeout.
     func reserved(of budget: ReservationIndex.Budget) -> UInt64 {
-        indexes.reservations.ids(under: budget).reduce(0) { sum, id in
-            guard let reservation = tables.reservations[NumberKey(id)]?.reservation else { return sum }
-            // A task must not fail because a node did, so its own budget ignores the calls of a dead node.
-            if case .task = budget, !isAlive(node: reservation.nodeID, boot: reservation.bootID) { return sum }
-            return sum.addingSaturated(reservation.microUsd)
+        reservations(under: budget, ofLiveNodes: true).reduce(0) { $0.addingSaturated($1.reservation.microUsd) }
+    }
+
+    /// What a token will be charged for the calls of dead nodes at their timeout, in micro-dollars.
+    func interruptedCost(ofToken id: UInt64) -> UInt64 {
+        reservations(under: .token(id), ofLiveNodes: false).reduce(0) { $0.addingSaturated($1.estimateMicroUsd) }
+    }
+
+    private func reservations(under budget: ReservationIndex.Budget, ofLiveNodes: Bool) -> [ReservationRecord] {
+        indexes.reservations.ids(under: budget).compactMap { tables.reservations[NumberKey($0)] }.filter {
+            isAlive(node: $0.reservation.nodeID, boot: $0.reservation.bootID) == ofLiveNodes
         }
     }
 
