@@ -181,9 +181,8 @@ class Worker:
         if self._stopping.is_set():
             raise RuntimeError("a worker runs only once; create another")
         transport = self._connect()
-        if not self.version:
-            # Later, it would depend on what the first tasks have imported, and on files that were edited meanwhile.
-            program_digest()
+        # Later, it would depend on what the first tasks have imported, and on files that were edited meanwhile.
+        program_digest()
         track_branches()
         capture_logging()
         claims, flusher = self._create_claims(transport)

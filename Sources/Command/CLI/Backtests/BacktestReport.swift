@@ -52,6 +52,11 @@ struct BacktestReport {
         var parts = [runTable, summary]
         if !returnedRuns.isEmpty { parts.append(totals) }
         if let control { parts.append(comparison(with: control)) }
+        if !counts(of: ["same"]).isEmpty, !field("version").isEmpty {
+            parts.append(
+                "No effect has run. Their arguments and code were compared, but not the files, environment variables "
+                    + "or services that they use.")
+        }
         if !counts(of: ["hidden"]).isEmpty {
             parts.append(
                 "A hidden run has the same result, but did not test the change.")

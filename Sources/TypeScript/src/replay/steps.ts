@@ -15,6 +15,7 @@ import { givenUpDepth } from "./message-waits.ts";
 import type { Key } from "./names.ts";
 import type { Content, Operation } from "./operation.ts";
 import type { Delivery } from "./order.ts";
+import { digestOfEffect } from "./program.ts";
 import { transcriptOf } from "./transcript.ts";
 import type { Branch, Call, Level, Outcome } from "./tree.ts";
 import { withTrigger } from "./triggers.ts";
@@ -324,7 +325,7 @@ function recordedNotesOf(options: ToolStepOptions, source: string): Step["record
   const { action = source, identity } = options[RECORDED_AS] ?? {};
   return {
     isReadOnly: options.readOnly,
-    source: options.readOnly ? undefined : digest(String(action)),
+    source: options.readOnly ? undefined : digestOfEffect(String(action)),
     identity: identity === undefined ? undefined : digestOfValue([options.tool, identity], "the key of a tool"),
   };
 }

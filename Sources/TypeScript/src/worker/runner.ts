@@ -6,6 +6,7 @@ import { Cancelled, NonRetryableError } from "../errors.ts";
 import { Attempt, type Ending, type Host } from "../replay/attempt.ts";
 import { Backtest } from "../replay/backtest.ts";
 import { awaitUnawaited, runBody } from "../replay/branches.ts";
+import { digestOfProgram } from "../replay/program.ts";
 import { Slots } from "../replay/slots.ts";
 import { INTERNAL, trackTriggers, withTrigger } from "../replay/triggers.ts";
 import { Flusher } from "../transport/flusher.ts";
@@ -24,7 +25,6 @@ import { durableTools } from "./durable-tools.ts";
 import { JournalLog, type Logger } from "./log.ts";
 import { ModelCalls } from "./models.ts";
 import { type Place, places } from "./place.ts";
-import { digestOfProgram } from "./program.ts";
 
 const ANNOUNCEMENTS: Record<Ending["kind"], string> = {
   result: "has completed",

@@ -6,7 +6,7 @@ export type Run = Backtest["runs"][number];
 export const outcomes = ["same", "different", "diverged", "hidden", "failed"] as const;
 
 export const outcomeMeanings: Record<(typeof outcomes)[number], string> = {
-  same: "The run has the recorded effects, stream and result.",
+  same: "The run has the recorded effects, stream and result. Effects do not run, so their data and services are untested.",
   different: "The run has another result, stream or conversation, or has changed, left out or swapped effects.",
   diverged: "The run stopped before an effect that the record does not have.",
   hidden: "The run has the same result, but may not have tested the change.",
