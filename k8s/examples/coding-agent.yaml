@@ -1,11 +1,13 @@
 # The two workers of docs/examples/coding, for the namespace of an overlay; see docs/coding-agents.md.
 ---
-# Runs Claude Code, which can read this pod's key. That key can only work on the queue `coder`.
+# Runs Claude Code, which could read a mounted key, so the key is a variable. Every process that Kubernetes starts in
+# the container gets that too: add no exec probe or hook.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: coder-v1
   labels: {app.kubernetes.io/instance: coder-v1}
+  annotations: {amas/untrusted-programs: Claude Code runs a model's commands as the worker's user.}
 spec:
   replicas: 2
   selector:
@@ -33,10 +35,12 @@ spec:
         - name: worker
           image: registry.example.org/coder:v1
           imagePullPolicy: Always
-          args: [sh, -c, 'AMAS_TOKEN=$(cat /run/secrets/worker/api-key) exec python coder.py']
           env:
             - {name: AMAS_URL, value: "http://amas:8080"}
             - {name: AMAS_VERSION, value: v1}
+            - name: AMAS_TOKEN
+              valueFrom:
+                secretKeyRef: {name: coder-worker, key: api-key}
           resources:
             requests: {cpu: "1", memory: 4Gi, ephemeral-storage: 10Gi}
             limits: {cpu: "4", memory: 4Gi, ephemeral-storage: 10Gi}
@@ -45,11 +49,8 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
-            - {name: key, mountPath: /run/secrets/worker, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - name: key
-          secret: {secretName: coder-worker, defaultMode: 0440}
         - name: tmp
           emptyDir: {}
 ---

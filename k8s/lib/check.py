@@ -40,6 +40,11 @@ WORKER_FAULTS = [
     ("amas-worker-url", "Deployment/billing-v1", f"{CONTAINER}.env.0.value", "http://amas"),
     ("mismatching-selector", "Deployment/billing-v1", "spec.selector.matchLabels", {"app.kubernetes.io/name": "billing"}),
 ]
+CODING_FAULTS = [
+    ("amas-no-readable-secret", "Deployment/coder-v1", f"{POD}.volumes", [{"name": "key", "secret": {"secretName": "key"}}]),
+    ("amas-no-exec", "Deployment/coder-v1", f"{CONTAINER}.livenessProbe", {"exec": {"command": ["true"]}}),
+    ("read-secret-from-env-var", "Deployment/coder-v1", "metadata.annotations", {}),
+]
 
 
 def prometheus_rule():
@@ -132,6 +137,7 @@ def main():
         rules = {rule for _, rule, _ in verdicts(objects)}
         print(f"✓ {name}: {len(objects)} objects pass {len(rules)} rules; {len(built_in(objects))} pass schema validation")
     faults = [("prod", each) for each in PLANTED_FAULTS] + [("prod with workers", each) for each in WORKER_FAULTS]
+    faults += [("prod with a coding agent", each) for each in CODING_FAULTS]
     if missed := [fault[0] for variant, fault in faults if not is_found(rendered[variant], *fault)]:
         sys.exit(f"error: these rules miss their injected fault: {', '.join(missed)}")
     print(f"✓ {len(faults)} injected faults are detected")

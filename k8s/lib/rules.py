@@ -3,7 +3,8 @@
 Each function yields (rule, whether it is kept). Where the tools have a rule under several names it stands here once, at its
 strictest. Those that begin with "amas-" are our own. Left out on purpose: required-label-owner and required-annotation-email
 (the operator's to set), sorted-keys, and CPU requests equal to limits (throttling delays heartbeats). A nodeSelector counts as
-node affinity, and a store that says why it has one replica is spared the rules for several.
+node affinity, and a store that says why it has one replica is spared the rules for several. A worker with untrusted programs
+gets its key as a variable, because they could read a file.
 """
 
 import re
@@ -53,7 +54,7 @@ def any_object(this, objects):
         yield "use-namespace", named(objects, "Namespace", at(this, "metadata.namespace"))
 
 
-def container(this, pod, objects):
+def container(this, pod, objects, secret_variables=()):
     security = pod.get("securityContext", {}) | this.get("securityContext", {})
     yield "latest-tag", re.search(r":[^/]+$", this["image"]) and not this["image"].endswith(":latest")
     yield "container-image-pull-policy", this.get("imagePullPolicy") == "Always"
@@ -73,6 +74,8 @@ def container(this, pod, objects):
     variables, ports = this.get("env", []), this.get("ports", [])
     yield "duplicate-env-var", len({each["name"] for each in variables}) == len(variables)
     for variable in variables:
+        if variable["name"] in secret_variables and at(variable, "valueFrom.secretKeyRef"):
+            continue
         yield "env-var-secret", not (SECRET_NAME.search(variable["name"]) or SECRET_TEXT.search(variable.get("value", "")))
         yield "read-secret-from-env-var", not at(variable, "valueFrom.secretKeyRef")
         if variable["name"].endswith("_FILE"):
@@ -94,7 +97,7 @@ def probes(this):
     yield "pod-probes-identical", actions["readiness"] != actions["liveness"]
 
 
-def workload(this, objects, ways=("ingress", "egress")):
+def workload(this, objects, ways=("ingress", "egress"), secret_variables=()):
     pod, labels = template(this)["spec"], at(template(this), "metadata.labels")
     instance = at(this, "metadata.labels", {}).get("app.kubernetes.io/instance")
     yield "metadataAndInstanceMismatched", instance == at(this, "metadata.name")
@@ -110,7 +113,7 @@ def workload(this, objects, ways=("ingress", "egress")):
     policies = [each["spec"] for each in of_kind(objects, "NetworkPolicy") if selects(each["spec"]["podSelector"], labels)]
     yield "pod-networkpolicy", all(any(each.get(way) for each in policies) for way in ways)
     for each in pod["containers"] + pod.get("initContainers", []):
-        yield from container(each, pod, objects)
+        yield from container(each, pod, objects, secret_variables)
 
 
 def stateful_set(this, objects):
@@ -150,8 +153,14 @@ def replicated(this, pod, labels, objects):
 
 def worker_deployment(this, objects):
     """A worker listens on no port, so it has neither probes nor an ingress rule."""
-    yield from workload(this, objects, ways=("egress",))
+    has_programs = at(this, "metadata.annotations.amas/untrusted-programs")
+    yield from workload(this, objects, ways=("egress",), secret_variables=["AMAS_TOKEN"] if has_programs else [])
     pod, labels = template(this)["spec"], at(template(this), "metadata.labels")
+    if has_programs:
+        yield "amas-no-readable-secret", not any("secret" in each or "projected" in each for each in pod.get("volumes", []))
+        # Such a process would have the key in its environment.
+        actions = [f"{probe}Probe" for probe in ("startup", "readiness", "liveness")] + ["lifecycle.postStart", "lifecycle.preStop"]
+        yield "amas-no-exec", not any(at(pod, f"containers.0.{action}.exec") for action in actions)
     variables = {each["name"]: each.get("value") for each in at(pod, "containers.0.env", [])}
     yield "mismatching-selector", pods(objects, at(this, "spec.selector")) == [template(this)]
     tag = at(pod, "containers.0.image").rpartition(":")[2]

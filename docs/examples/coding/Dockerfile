@@ -6,6 +6,8 @@ FROM docker.io/library/python:3.13-slim-bookworm AS base
 RUN apt-get update && apt-get install -y --no-install-recommends git tini && rm -rf /var/lib/apt/lists/*
 COPY Sources/Python /tmp/amas
 RUN pip install --no-cache-dir /tmp/amas && rm -r /tmp/amas && useradd --uid 10001 --home-dir /tmp worker
+# Tini has the key in its environment. Linux hides that from the user's processes if they cannot read the program.
+RUN chmod 0711 /usr/bin/tini
 WORKDIR /app
 ENTRYPOINT ["tini", "--"]
 
@@ -21,4 +23,5 @@ RUN pip install --no-cache-dir --no-deps --target /opt/claude claude-agent-sdk==
 COPY docs/examples/coding/coder.py ./
 ENV AMAS_DIRECTORY_ROOT=/tmp/directories
 USER 10001:10001
-CMD ["python", "coder.py"]
+# The coding agent can write to the home directory. With -I, a restarted worker imports nothing from there.
+CMD ["python", "-I", "coder.py"]

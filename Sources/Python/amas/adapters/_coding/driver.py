@@ -16,6 +16,7 @@ from ..._transport.endpoints import within
 from ..._worker.proxy import HOST, loopback_url
 from ...context import Context
 from ...errors import Error, NonRetryableError
+from .key import protect_key
 from .process import Exit, Line, Process
 from .program import PROMPT, Command, CommandEnded, Launch, Program, Purpose, Reply
 from .relay import BudgetSpent, HeldRequest, ModelEvent, Order, Relay, Response, Text
@@ -68,6 +69,9 @@ class Driver:
             )
         if self.session.id and not self.session.transcript():
             raise self._lost_session("its transcript is missing")
+        # The key of `amas.testing` is no secret.
+        if not ctx._lease.transport.checks_directories:
+            protect_key(ctx._lease.transport.token)
         with contextlib.ExitStack() as cleanup:
             relay = Relay(program, loopback_url(), ctx.api_key, self._events.put)
             cleanup.callback(relay.close)
