@@ -1,7 +1,9 @@
 """A framework's files are in `ctx.directory`, or a replay that lacks them fails."""
 
 import asyncio
+import contextlib
 import inspect
+import json
 import os
 import shutil
 
@@ -283,3 +285,173 @@ def test_the_agents_own_checkpoints_after_the_run_need_the_files_too(writer, dis
             assert run.result() == (
                 {"final.txt": "first\nsecond\n", "report.txt": "next\n"} if disk == "shared" else {}
             )
+
+
+def appender(root, command="echo line >> report.txt; cat report.txt"):
+    writer = Agent(TestModel(), name="Writer", capabilities=[Durability(), LocalWorkspace(root)])
+
+    @writer.tool
+    async def shell(run: RunContext) -> str:
+        return (await run.workspace.run(command, shell=True)).stdout
+
+    return writer
+
+
+async def append_line(root):
+    """Returns the number of lines."""
+    return (await appender(root).run("Append.")).output.count("line")
+
+
+def test_a_turn_without_the_files_of_an_earlier_one_fails_until_they_are_back(writer, tmp_path):
+    root = tmp_path / "shared"
+    root.mkdir()
+    write = writer(root)
+
+    async def agent(ctx):
+        assert set(ctx.state) <= {"turns"}
+        ctx.state["turns"] = ctx.state.get("turns", 0) + 1
+        if ctx.message == "write":
+            await (write(ctx) if inspect.iscoroutinefunction(write) else asyncio.to_thread(write, ctx))
+
+    with Environment(interrupt=True, approve_all=True) as env:
+        env.add(agent, "writer", conversation=True)
+        chat = env.conversation("writer", "key")
+        chat.ask("write")
+        root.rename(tmp_path / "other disk")
+        root.mkdir()
+        chat.ask("talk")
+        run = chat.send("write")
+        assert run.status == "failed"
+        assert "lacks changes that turn 1 or an earlier one has made to files, such as 'report.txt'" in run.error
+        assert "directory=True" in run.error
+        assert not list(root.iterdir())
+
+        shutil.copytree(tmp_path / "other disk", root, dirs_exist_ok=True)
+        run.resume()
+        assert run.status == "completed"
+        assert chat.state() == {"turns": 3}
+
+
+@pytest.fixture
+def chat_with():
+    with contextlib.ExitStack() as stack:
+
+        def start(agent):
+            env = stack.enter_context(Environment())
+            env.add(agent, "writer", conversation=True)
+            return env.conversation("writer", "key")
+
+        yield start
+
+
+def test_a_stale_copy_fails_a_turn_until_the_loss_is_accepted(chat_with, tmp_path):
+    (root := tmp_path / "checkout").mkdir()
+    chat = chat_with(lambda ctx: append_line(root))
+    assert chat.ask("first") == 1
+    shutil.copytree(root, tmp_path / "copy")
+    assert chat.ask("second") == 2
+    root.rename(tmp_path / "other disk")
+    (tmp_path / "copy").rename(root)
+    assert "'$workspaces'" in chat.send("third").error
+    chat.set(chat.get()["revision"], state=chat.state())
+    assert chat.ask("third") == 2
+
+
+@pytest.mark.parametrize("has_attributes", [True, False])
+def test_a_user_may_change_a_shared_directory_between_turns(chat_with, has_attributes, tmp_path, monkeypatch):
+    if not has_attributes:
+        monkeypatch.setattr("amas._conversations.workspaces.MARK", "unsupported.namespace")
+    chat = chat_with(lambda ctx: append_line(tmp_path))
+    assert chat.ask("first") == 1
+    (tmp_path / "report.txt").write_text("line\n" * 5)
+    assert chat.ask("second") == 6
+    (tmp_path / "report.txt").unlink()
+    run = chat.send("third")
+    if has_attributes:
+        assert run.result() == 1
+    else:
+        assert "such as 'report.txt'" in run.error
+
+
+@pytest.mark.parametrize("scratch", ["new path", "emptied first", "removed last"])
+def test_a_scratch_directory_may_be_new_in_each_turn(chat_with, scratch, tmp_path):
+    async def agent(ctx):
+        root = tmp_path / (ctx.task_id if scratch == "new path" else "scratch")
+        shutil.rmtree(root, ignore_errors=True)
+        root.mkdir()
+        lines = await append_line(root)
+        if scratch == "removed last":
+            shutil.rmtree(root)
+        return lines
+
+    chat = chat_with(agent)
+    # The notes of that many directories exceed their limit.
+    turns = 40 if scratch == "new path" else 3
+    assert [chat.ask("next") for _ in range(turns)] == [1] * turns
+    assert len(json.dumps(chat.get()["state"], separators=(",", ":"))) <= (2 if scratch == "removed last" else 8 << 10)
+
+
+def test_an_agent_may_restore_its_files_itself(chat_with, tmp_path):
+    root = tmp_path / "checkout"
+    (tmp_path / "backup").mkdir()
+
+    async def agent(ctx):
+        await ctx.astep("restore", shutil.copytree, tmp_path / "backup", root)
+        await appender(root, "echo line >> report.txt; mkdir .cache; date +%N > .cache/time").run("Append.")
+        await ctx.astep("save", shutil.copy, root / "report.txt", tmp_path / "backup")
+
+    chat = chat_with(agent)
+    for _ in range(2):
+        chat.ask("next")
+        shutil.rmtree(root)
+    assert (tmp_path / "backup/report.txt").read_text() == "line\nline\n"
+
+
+def test_a_turn_that_ends_on_another_disk_still_notes_its_files(chat_with, tmp_path):
+    (root := tmp_path / "checkout").mkdir()
+
+    async def agent(ctx):
+        await append_line(root)
+        await ctx.aapproval("reply")
+
+    chat = chat_with(agent)
+    run = chat.send("first")
+    shutil.rmtree(root)
+    root.mkdir()
+    run.approve()
+    assert run.status == "completed"
+    assert "such as 'report.txt'" in chat.send("second").error
+
+
+def test_a_full_state_leaves_out_the_notes_with_a_warning(chat_with, tmp_path, caplog):
+    async def agent(ctx):
+        ctx.state[ctx.message] = "x" * ((64 << 10) - 20)
+        return await append_line(tmp_path)
+
+    chat = chat_with(agent)
+    assert chat.ask("full") == 1
+    assert "ctx.state is too large for later turns to check" in caplog.text
+    assert "is reserved" in chat.send("$workspaces").error
+
+
+def test_the_cluster_carries_the_notes_and_a_backtest_leaves_the_same_state(recorded, client, tmp_path):
+    (root := tmp_path / "checkout").mkdir()
+    writer = Agent(gateway_model(), name="Writer", capabilities=[Durability(), LocalWorkspace(root)])
+
+    @writer.tool
+    async def save(run: RunContext) -> str:
+        await run.workspace.write_bytes("file", b"saved")
+        return "saved"
+
+    async def code(ctx):
+        return (await writer.run(script([("save", {})]))).output
+
+    agent = recorded(code, version="1", conversation=True)
+    chat = client.conversation(agent.name, "key")
+    task = agent.finish(chat.send("first"))
+    assert (chat.state(), list(chat.get()["state"])) == ({}, ["$workspaces"])
+    shutil.rmtree(root)
+    root.mkdir()
+    agent.check_unchanged(task)
+    with pytest.raises(amas.Error, match="such as 'file'"):
+        chat.ask("second")

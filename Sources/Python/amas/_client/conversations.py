@@ -8,6 +8,7 @@ from .._transport.endpoints import within
 from .._values.encoding import encode
 from .._values.files import restore_files
 from .._values.moved_items import original_item
+from .._values.stored_state import agents_part
 from ..errors import AccessDenied, APIError
 from . import base
 from .base import REQUEST_SECONDS, UPLOAD_SECONDS, with_query
@@ -58,7 +59,7 @@ class Conversation:
 
     def state(self) -> dict[str, Any]:
         """The JSON of the state after the last completed turn. It is empty if the conversation does not exist."""
-        return dict(restore_files(self._read("").get("state") or {}, self._client._files))
+        return dict(restore_files(agents_part(self._read("").get("state") or {}), self._client._files))
 
     def history(self, last: int | None = None) -> list[Any]:
         """The JSON of all items or of the `last` ones, oldest first. It is empty if the conversation does not exist.

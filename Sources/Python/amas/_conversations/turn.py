@@ -12,11 +12,13 @@ from .._transport.endpoints import log
 from .._transport.lease import DOWNLOAD_SECONDS
 from .._values.encoding import encode
 from .._values.files import File, file_of, restore_files
+from .._values.stored_state import WORKSPACES, agents_part
 from ..errors import NonRetryableError
 from . import unfinished_runs
 from .history import History
 from .state import SUBJECT, State
 from .unknown_fields import UnknownFields
+from .workspaces import Workspaces
 
 STATE_BYTES: int = 64 << 10
 CHANGE_BYTES: int = 768 << 10
@@ -52,7 +54,9 @@ class Turn:
         opening = attempt.lease.job["conversation"]
         subject = "the request for the conversation"
         start = opening.get("start") or attempt.lease.post("conversation", {}, subject, timeout=DOWNLOAD_SECONDS)
-        self._first_state: bytes = encode(start["state"] or {})
+        stored = start["state"] or {}
+        self._first_state: bytes = encode(agents_part(stored))
+        self._first_member: dict[str, Any] = {WORKSPACES: stored[WORKSPACES]} if WORKSPACES in stored else {}
         self.key: str = start["key"]
         self.number: int = start["turn"]
         self.sender: str = start["sender"]
@@ -67,6 +71,7 @@ class Turn:
         self.history._add_json(_recovered_runs(start["unfinished_turns"]))
         self._unknown: UnknownFields = UnknownFields(SUBJECT)
         self.state: State = State(attempt, self._unknown.load(self._first_state))
+        self.workspaces: Workspaces = Workspaces(attempt, self.number, self._first_member.get(WORKSPACES, []))
         # The runs of frameworks that use the history, by their branches.
         self.runs: dict[object, FrameworkMemory] = {}
         # The steered messages that a framework's run has taken, and has put back when it ended without a result.
@@ -94,10 +99,15 @@ class Turn:
             self.memory.write_history()
         if (count := len(self.history._added)) > CHANGE_ITEMS:
             raise NonRetryableError(f"the turn writes {count} items to ctx.history; the limit is {CHANGE_ITEMS}")
+        if WORKSPACES in self.state:
+            raise NonRetryableError(f"the key {WORKSPACES!r} of ctx.state is reserved; use another")
         state = self._unknown.dump(self.state)
         self._unknown.warn_of_dropped(SUBJECT)
         _check_size(state, STATE_BYTES, SUBJECT, "Keep what grows in ctx.history.")
-        has_new_state = state != self._first_state
+        member = self.workspaces.member(STATE_BYTES - len(state))
+        has_new_state = state != self._first_state or member != self._first_member
+        if member:
+            state = encode(json.loads(state) | member)
         change = self.history._change(CHANGE_BYTES - (len(b',"state":' + state) if has_new_state else 0))
         if has_new_state:
             change["state"] = json.loads(state)

@@ -24,6 +24,7 @@ from .._transport.new_files import Attachment, NewFile, attachments_of
 from .._values.conversion import to_plain_json
 from .._values.encoding import clean
 from .._values.files import restore_files
+from .._values.stored_state import agents_part
 from ..checkpoint import AS_CALLED, Checkpoint, RecordedAs
 from ..client import FINISHED, Task, TaskFailed
 from ..errors import Error, NonRetryableError, Rejected
@@ -340,7 +341,7 @@ class Operations:
         except Error as error:
             # It may be temporary, so it must not become the checkpoint's outcome.
             self._attempt.suspend(error)
-        return response["state"]
+        return agents_part(response["state"])
 
 
 def _recorded_as(request: Request, branch: Branch) -> RecordedAs:

@@ -1,33 +1,32 @@
 """Fails a replay that lacks the changes which its finished tools have made outside of `ctx.directory`.
 
 Such a directory works if all workers share it. So a checkpoint stores a note with the versions of the files that it has
-changed, and a later attempt compares them with its disk.
+changed, and a later attempt or turn compares them with its disk.
 """
 
 import contextlib
 import functools
 import os
-from collections import defaultdict
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
 from .._checkpoints.attempt import Attempt, attempt_of
-from .._checkpoints.store import Store
+from .._checkpoints.file_notes import TOPIC, Note, change_time, first_loss, has_entries, identity, stored_notes
+from .._checkpoints.file_versions import ABSENT, Scan, Scanner, version_of
+from .._conversations.workspaces import Workspaces
 from .._replay.current import current_branch
 from .._replay.tree import Call
+from .._values.stored_state import WORKSPACES
 from ..checkpoint import FrameworkCheckpoint
-from ..context import current
+from ..context import Context, current
 from ..errors import NonRetryableError
-from ._file_versions import ABSENT, Scan, Scanner, version_of
 
-TOPIC: str = "outside files"
 # For each note. A command may install thousands of files.
 MOST_NEW_PATHS: int = 200
 # Unchanged files by which a later attempt recognizes the disk.
 WITNESSES: int = 3
-Note = dict[str, Any]
 
 # For each root that an attempt has checked.
 _scanners: WeakKeyDictionary[Attempt, dict[str, Scanner]] = WeakKeyDictionary()
@@ -43,14 +42,16 @@ def watch_own_checkpoints(remedy: str) -> None:
             return
         _watched.add(attempt)
         enclosing = attempt.around_function
-        stored_roots = functools.cache(lambda: {note["root"] for note in _stored_notes(attempt)})
+        # An agent that has moved to `ctx.directory` no longer needs the workspaces of its earlier turns.
+        earlier_roots = set(turns.earlier if (turns := _turns(attempt)) and not attempt.directory else ())
+        stored_roots = functools.cache(lambda: {note["root"] for note in stored_notes(attempt)} | earlier_roots)
 
         @contextlib.contextmanager
         def around_function(call: Call) -> Iterator[None]:
             with enclosing(call), contextlib.ExitStack() as uses:
                 if call.has_key and not isinstance(call.options, FrameworkCheckpoint):
                     # A scratch directory may be gone or empty once its run has ended.
-                    for root in filter(_has_entries, stored_roots() | _scanners.get(attempt, {}).keys()):
+                    for root in filter(has_entries, stored_roots() | _scanners.get(attempt, {}).keys()):
                         uses.enter_context(OutsideFiles(root, remedy).using_noted_files(call))
                 yield
 
@@ -117,61 +118,37 @@ class OutsideFiles:
     def _check(self, call: Call) -> dict[str, str]:
         """Returns the version of each path that has a note."""
         attempt = attempt_of(call.branch)
-        by_path: defaultdict[str, list[Note]] = defaultdict(list)
-        all_notes = self._notes(attempt, call.branch.enclosing_run())
-        # A later tool may have changed the witnesses of an earlier note.
-        is_same_disk = bool(all_notes) and self._is_same_disk(all_notes[-1])
-        for note in all_notes:
-            for path in note["files"]:
-                by_path[path].append(note)
-        for path, notes in sorted(by_path.items()):
-            if lost := self._lost_change(path, notes, is_same_disk):
-                # This may be a thread beside the function, and the suspension must not wait for that.
-                call.is_spoiled = True
-                attempt.suspend(
-                    NonRetryableError(
-                        f"the workspace {self._root} lacks changes that the finished checkpoint {lost['checkpoint']!r} "
-                        f"has made to files, such as {path!r}. Resume the task on a worker that has them, or from that "
-                        "checkpoint. To keep files with the task, register the agent with directory=True, and "
-                        f"{self._remedy}."
-                    )
-                )
-        return {path: version_of(os.path.join(self._root, path)) for path in by_path}
+        notes = self._notes(attempt, call.branch.enclosing_run())
+        turns = _turns(attempt)
+        if loss := first_loss(self._root, notes) or (turns and turns.loss(self._root, notes)):
+            # This may be a thread beside the function, and the suspension must not wait for that.
+            call.is_spoiled = True
+            attempt.suspend(self._error(*loss))
+        if turns:
+            turns.used.add(self._root)
+        paths = dict.fromkeys(path for note in notes for path in note["files"])
+        return {path: version_of(os.path.join(self._root, path)) for path in paths}
+
+    def _error(self, path: str, note: Note) -> NonRetryableError:
+        if "checkpoint" in note:
+            author = f"the finished checkpoint {note['checkpoint']!r}"
+            otherwise = "from that checkpoint"
+        else:
+            author = f"turn {note['turn']} or an earlier one"
+            otherwise = (
+                f"remove {WORKSPACES!r} from the conversation's state to go on without them. A scratch directory "
+                "needs a new path in each turn"
+            )
+        return NonRetryableError(
+            f"the workspace {self._root} lacks changes that {author} has made to files, such as {path!r}. Resume the "
+            f"task on a worker that has them, or {otherwise}. To keep files with the task, register the agent with "
+            f"directory=True, and {self._remedy}."
+        )
 
     def _notes(self, attempt: Attempt, run: str) -> list[Note]:
         """Oldest first. A run may have another root in each attempt, such as a temporary directory."""
-        notes = _stored_notes(attempt)
+        notes = stored_notes(attempt)
         return [note for note in notes if note["root"] == self._root] or [note for note in notes if note["run"] == run]
-
-    def _lost_change(self, path: str, notes: list[Note], is_same_disk: bool) -> Note | None:
-        """The last note of a finished checkpoint, unless the disk has that version of the file or a later one."""
-        finished = [index for index, note in enumerate(notes) if note["is_finished"]]
-        if not finished:
-            return None
-        last = notes[finished[-1]]
-        file = os.path.join(self._root, path)
-        version = version_of(file)
-        if any(version == note["files"][path]["after"] for note in notes[finished[-1] :]):
-            return None
-        if version == ABSENT or any(version == note["files"][path]["before"] for note in notes):
-            return last
-        # An interrupted tool or another program may have changed it since, but only on the same disk.
-        with contextlib.suppress(OSError):
-            is_newer = os.lstat(file).st_ctime >= last["files"][path]["changed_at"]
-            if is_newer and is_same_disk:
-                return None
-        return last
-
-    def _is_same_disk(self, note: Note) -> bool:
-        """A new checkout may get the inode of the old one, but not the change times of its files."""
-        witnesses = note["witnesses"]
-        has_witness = any(self._change_time(path) == changed for path, changed in witnesses.items())
-        return _identity(self._root) == note["identity"] and (has_witness or not witnesses)
-
-    def _change_time(self, path: str) -> str | None:
-        with contextlib.suppress(OSError):
-            return str(os.lstat(os.path.join(self._root, path)).st_ctime_ns)
-        return None
 
     def _note(self, call: Call, only_noted: bool = False) -> None:
         attempt = attempt_of(call.branch)
@@ -186,8 +163,8 @@ class OutsideFiles:
         if files:
             note = {
                 "root": self._root,
-                "identity": _identity(self._root),
-                "witnesses": {path: changed for path in witnesses if (changed := self._change_time(path))},
+                "identity": identity(self._root),
+                "witnesses": {path: changed for path in witnesses if (changed := change_time(self._root, path))},
                 "run": call.branch.enclosing_run(),
                 "checkpoint": call.name,
                 # Parallel checkpoints may be stored in another order than that of their scans.
@@ -215,25 +192,6 @@ class OutsideFiles:
         return changes
 
 
-def _stored_notes(attempt: Attempt) -> list[Note]:
-    with attempt.lease.lock:
-        entries = attempt.history.attachments_of(TOPIC)
-    notes: list[Note] = []
-    for entry in entries:
-        note: Any = Store(attempt).read_attachment(entry)
-        checkpoint = attempt.history.checkpoints.entries.get(note["checkpoint"])
-        notes.append(note | {"is_finished": bool(checkpoint and not checkpoint.is_pending)})
-    return sorted(notes, key=lambda note: note["order"])
-
-
-def _has_entries(root: str) -> bool:
-    with contextlib.suppress(OSError), os.scandir(root) as entries:
-        return any(entries)
-    return False
-
-
-def _identity(root: str) -> str | None:
-    """The machines that mount a disk agree on its inodes, but not on its device number."""
-    with contextlib.suppress(OSError):
-        return str(os.stat(root).st_ino)
-    return None
+def _turns(attempt: Attempt) -> Workspaces | None:
+    context = attempt.context
+    return context._turn.workspaces if isinstance(context, Context) and context._turn else None

@@ -20,6 +20,7 @@ from .._transport.new_files import Attachment, Source, new_file
 from .._values.encoding import encode
 from .._values.files import File, file_of, read_from, restore_files
 from .._values.moved_items import original_item
+from .._values.stored_state import agents_part
 from .._worker.definitions import with_local_options
 from ..client import IfBusy, Task, TaskFailed, check_conversation_key
 from ..context import Context
@@ -347,7 +348,7 @@ class Conversation:
             return self._document(stored)
 
     def state(self) -> dict[str, Any]:
-        return dict(restore_files(copy.deepcopy(self._stored().state or {}), self._cluster.files))
+        return dict(restore_files(copy.deepcopy(agents_part(self._stored().state or {})), self._cluster.files))
 
     def history(self, last: int | None = None) -> list[Any]:
         items = self._stored().history
