@@ -87,7 +87,8 @@ def test_a_killed_agent_finishes_on_another_disk(cluster, vendor, start, tmp_pat
     assert [entry.get("changed_files", []) for entry in tools] == [["work.txt"]] * 4 + [[]]
     listed = [command for entry in tools for command in entry["value"]["commands"]]
     assert all(f"echo {n}a >> work.txt" in command for n, command in zip("1234", listed, strict=True))
-    assert any("echo 4a" in entry["message"] for entry in journal(cluster, task_id, "log"))
+    logged = journal(cluster, task_id, "log")
+    assert any("echo 4a" in entry["message"] for entry in logged), logged
 
     variables = (tmp_path / "env").read_text()
     assert "AMAS_" not in variables
