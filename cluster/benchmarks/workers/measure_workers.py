@@ -1,161 +1,139 @@
-"""Runs a three-step function on AMAS in Python and TypeScript, on DBOS and on Temporal, in turns."""
+"""Runs the same functions on AMAS in Python and TypeScript, on DBOS and on Temporal, in turns."""
 
+import argparse
 import contextlib
-import importlib.metadata
 import json
-import os
-import re
 import statistics
 import subprocess
 import sys
-import tempfile
-import time
 from collections import defaultdict
+from dataclasses import dataclass
 from pathlib import Path
 
-from harness import Cluster, eventually, log, print_figure, running_cluster, send, typescript
-from options import arguments
-from workload import LONG_STEPS, PAGE_BYTES, QUEUE, SLOTS, STEPS
+from harness import log, print_figure, typescript
+from setups import MIXED, Setup, chosen_setups, running_setup, running_worker, settle, setup_arguments
+from temporal_server import running_temporal
+from workload import LONG_STEPS, PAGE_BYTES, SLOTS, STEPS
 
 HERE: Path = Path(__file__).parent
-# By the suffix of their figures: the script and the agent or workflow.
-SIDES: dict[str, tuple[str, str]] = {
-    "ours": ("with_amas.py", "three_steps"),
-    "_typescript": ("with-amas.ts", "three_steps"),
-    "_dbos": ("with_dbos.py", "three_steps"),
-    "": ("with_temporal.py", "Activities"),
-    "_local_activities": ("with_temporal.py", "LocalActivities"),
-}
-# The development server keeps the default rate limits, such as 1,200 requests per second for matching.
-RATE_LIMITS: list[str] = [
-    "frontend.rps",
-    "frontend.namespaceRPS",
-    "frontend.namespaceCount",
-    "frontend.persistenceMaxQPS",
-    "history.rps",
-    "history.persistenceMaxQPS",
-    "matching.rps",
-    "matching.persistenceMaxQPS",
-    "admin.matchingNamespaceToPartitionDispatchRate",
-    "admin.matchingNamespaceTaskqueueToPartitionDispatchRate",
+
+
+@dataclass(frozen=True)
+class Side:
+    # Part of the name of each figure.
+    suffix: str
+    script: str
+    # The agents or workflows with three and with 200 checkpoints.
+    short: str | None
+    long: str | None
+    has_throughput: bool = True
+
+    def command(self, *words: object) -> list[str]:
+        path = HERE / self.script
+        program = typescript.command(path) if path.suffix == ".ts" else [sys.executable, "-B", str(path)]
+        return [*program, *map(str, words)]
+
+
+PYTHON: Side = Side("", "with_amas.py", "three_steps", "many_steps")
+VERSIONED: Side = Side("_async_version", "with_amas.py", "three_async_steps", "many_async_steps", has_throughput=False)
+TYPESCRIPT: Side = Side("_typescript", "with-amas.ts", "three_steps_typescript", "many_steps_typescript")
+RUN_AHEAD: list[Side] = [
+    Side("_run_ahead", "with_amas.py", None, "many_read_only_steps"),
+    Side("_typescript_run_ahead", "with-amas.ts", None, "many_read_only_steps_typescript"),
 ]
-TEMPORAL_SETTINGS: dict[str, str] = {
-    **dict.fromkeys(RATE_LIMITS, "1000000"),
-    # One worker needs one partition, and gets its activities without a poll.
-    "matching.numTaskqueueReadPartitions": "1",
-    "matching.numTaskqueueWritePartitions": "1",
-    "system.enableActivityEagerExecution": "true",
-}
-# Lets a server finish its background work before the other one is measured.
-SETTLE_SECONDS: int = 2
+DBOS: Side = Side("_dbos", "with_dbos.py", "three_steps", "many_steps")
+TEMPORAL: list[Side] = [
+    Side("", "with_temporal.py", "Activities", None),
+    Side("_local_activities", "with_temporal.py", "LocalActivities", None),
+]
+# The value of each round, by side and measure.
+Figures = dict[Side, dict[str, list[float]]]
 
 
-def script_command(script: str) -> list[str]:
-    return typescript.command(HERE / script) if script.endswith(".ts") else [sys.executable, "-B", str(HERE / script)]
+def our_sides(setup: Setup, options: argparse.Namespace) -> list[Side]:
+    if setup != MIXED:
+        return [PYTHON, VERSIONED]
+    return [PYTHON] if options.python_package else [PYTHON, TYPESCRIPT, *RUN_AHEAD]
 
 
-def start(stack: contextlib.ExitStack, command: list[str], environment: dict[str, str]) -> None:
-    process = subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL)
-    stack.callback(process.wait)
-    stack.callback(process.kill)
+def measure(ours: list[Side], peers: list[Side], options: argparse.Namespace, environment: dict[str, str]) -> Figures:
+    def load(side: Side, name: str, clients: int, seconds: int = options.seconds) -> tuple[float, list[float]]:
+        """Returns the tasks per second, and the latencies in milliseconds."""
+        command = side.command("load", name, clients, seconds)
+        result = json.loads(subprocess.check_output(command, env=environment, timeout=seconds + 120))
+        settle(clients)
+        return len(result["latencies"]) / result["seconds"], sorted(1000 * latency for latency in result["latencies"])
 
-
-def start_temporal(stack: contextlib.ExitStack, program: str, port: int) -> None:
-    """Its database is on the disk of AMAS's logs, and is synced at each commit like them."""
-    home = stack.enter_context(tempfile.TemporaryDirectory(prefix="amas-temporal-"))
-    environment = {"HOME": home, "TEMPORAL_VERSION_CHECK_DISABLED": "1"}
-    command = [program, "server", "start-dev", "--headless", "--ip=127.0.0.1", "--log-level=never"]
-    command += [f"--port={port}", f"--http-port={port + 1}", f"--metrics-port={port + 2}"]
-    command += [f"--db-filename={home}/db", "--sqlite-pragma=journal_mode=WAL", "--sqlite-pragma=synchronous=FULL"]
-    command += [f"--dynamic-config-value={name}={value}" for name, value in TEMPORAL_SETTINGS.items()]
-    start(stack, command, environment)
-    probe = [program, "operator", "namespace", "describe", "--namespace=default", f"--address=127.0.0.1:{port}"]
-    eventually(lambda: subprocess.run(probe, env=environment, capture_output=True).returncode == 0, "Temporal")
-
-
-def check_not_throttled(port: int) -> None:
-    metrics = send("GET", f"http://127.0.0.1:{port + 2}/metrics").text
-    if "service_requests" not in metrics:
-        raise RuntimeError("Temporal reports no metrics")
-    if throttled := re.search(r'.*resource_exhausted_cause="[^"]*limit".*', metrics, re.IGNORECASE):
-        raise RuntimeError(f"Temporal has throttled requests: {throttled[0]}")
-
-
-def follower_url(cluster: Cluster) -> str:
-    """Two of three nodes are followers, and a call costs one more hop there."""
-    return f"http://127.0.0.1:{cluster.port + (2 if cluster.api('GET', '/cluster')['leader'] == 'node1' else 1)}"
-
-
-def load(
-    script: str, name: str, clients: int, seconds: float, environment: dict[str, str]
-) -> tuple[float, list[float]]:
-    """Returns the tasks per second, and the latencies in milliseconds."""
-    command = [*script_command(script), "load", name, str(clients), str(seconds)]
-    result = json.loads(subprocess.check_output(command, env=environment, timeout=seconds + 120))
-    return len(result["latencies"]) / result["seconds"], sorted(1000 * latency for latency in result["latencies"])
-
-
-def measure(seconds: int, rounds: int, environment: dict[str, str]) -> dict[str, dict[str, list[float]]]:
-    figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
-    for side in SIDES:
-        load(*SIDES[side], SLOTS, min(seconds, 2), environment)
-    for number in range(rounds):
-        log(f"▸ round {number + 1} of {rounds}")
-        # Both languages use one cluster, so they take turns to meet the other's background work.
-        languages = ["_typescript", "ours"] if number % 2 else ["ours", "_typescript"]
-        sides = [*languages, *(side for side in SIDES if side not in languages)]
+    figures: Figures = defaultdict(lambda: defaultdict(list))
+    for side in *ours, *peers:
+        if side.short:
+            load(side, side.short, SLOTS, min(options.seconds, 2))
+        elif side.long:
+            load(side, side.long, 1, 1)
+    for number in range(options.rounds):
+        log(f"▸ round {number + 1} of {options.rounds}")
+        # Our sides use one cluster, so they take turns to meet each other's background work.
+        sides = [*(reversed(ours) if number % 2 else ours), *peers]
         for side in sides:
-            time.sleep(SETTLE_SECONDS)
-            latencies = load(*SIDES[side], 1, seconds, environment)[1]
-            for rank in 50, 99:
-                figures[f"latency_p{rank}"][side].append(latencies[len(latencies) * rank // 100])
-        for side in *languages, "_dbos":
-            time.sleep(SETTLE_SECONDS)
-            latencies = load(SIDES[side][0], "many_steps", 1, seconds, environment)[1]
-            figures[f"latency_{LONG_STEPS}_checkpoints"][side].append(statistics.median(latencies))
+            if side.short:
+                latencies = load(side, side.short, 1)[1]
+                for rank in 50, 99:
+                    figures[side][f"latency_p{rank}"].append(latencies[len(latencies) * rank // 100])
         for side in sides:
-            time.sleep(SETTLE_SECONDS)
-            figures[f"throughput_{SLOTS}"][side].append(load(*SIDES[side], SLOTS, seconds, environment)[0])
+            if side.long:
+                latencies = load(side, side.long, 1)[1]
+                figures[side][f"latency_{LONG_STEPS}_checkpoints"].append(statistics.median(latencies))
+        for side in sides:
+            if side.short and side.has_throughput:
+                figures[side][f"throughput_{SLOTS}"].append(load(side, side.short, SLOTS)[0])
     return figures
 
 
-def report(figures: dict[str, dict[str, list[float]]], version: str) -> None:
-    dbos = f"DBOS {importlib.metadata.version('dbos')} (in-process, on one PostgreSQL)"
-    temporal = f"Temporal {version} development server (one process on SQLite)"
-    for suffix in list(SIDES)[1:]:
-        peer_name = {"_typescript": "AMAS in Python", "_dbos": dbos}.get(suffix, temporal)
-        our_side, peer_side = (suffix, "ours") if suffix == "_typescript" else ("ours", suffix)
-        for name, sides in figures.items():
-            if suffix not in sides:
+def report(setup: Setup, ours: list[Side], peers: dict[Side, str], figures: Figures) -> None:
+    def compare(side: Side, other: Side | None, other_name: str = "") -> None:
+        suffix = side.suffix + setup.suffix + (other.suffix if other else "")
+        for name, values in figures[side].items():
+            if other and name not in figures[other]:
                 continue
-            ours, peer = statistics.median(sides[our_side]), statistics.median(sides[peer_side])
+            peer = (other_name, statistics.median(figures[other][name])) if other else None
             is_latency = name.startswith("latency")
             unit = "ms" if is_latency else "tasks/s"
-            print_figure(f"workers_{name}{suffix}", ours, unit, (peer_name, peer), higher_is_better=not is_latency)
+            print_figure(f"workers_{name}{suffix}", statistics.median(values), unit, peer, not is_latency)
+
+    for side in ours:
+        if side == TYPESCRIPT:
+            compare(side, PYTHON, "AMAS in Python")
+        else:
+            compare(side, DBOS if peers else None, peers.get(DBOS, ""))
+    for side in TEMPORAL:
+        if side in peers:
+            compare(PYTHON, side, peers[side])
+
+
+def run(setup: Setup, options: argparse.Namespace) -> None:
+    with running_setup(setup, options) as (cluster, environment), contextlib.ExitStack() as stack:
+        workload = {"steps": STEPS, "slots": SLOTS, "longSteps": LONG_STEPS, "pageBytes": PAGE_BYTES}
+        environment["WORKLOAD"] = json.dumps(workload)
+        ours = our_sides(setup, options)
+        for side in ours:
+            stack.enter_context(
+                running_worker(cluster, side.command("worker", side.suffix), environment, str(side.long))
+            )
+        peers = {DBOS: setup.dbos} if options.peers else {}
+        if options.peers and setup == MIXED:
+            temporal = stack.enter_context(running_temporal(options.temporal, options.port + 100, environment))
+            peers |= dict.fromkeys(TEMPORAL, temporal)
+        figures = measure(ours, list(peers), options, environment)
+    # The servers are checked as they stop, and a failed check must leave no figures.
+    report(setup, ours, peers, figures)
 
 
 def main() -> None:
-    parser = arguments("seconds", "rounds")
-    parser.add_argument("temporal")
+    parser = setup_arguments()
+    parser.add_argument("--temporal", required=True)
     options = parser.parse_args()
-    version = subprocess.check_output([options.temporal, "--version"], text=True).split("Server ")[1].split(",")[0]
-    with running_cluster(options.amas, None, options.port) as cluster, contextlib.ExitStack() as stack:
-        temporal_port = options.port + 100
-        start_temporal(stack, options.temporal, temporal_port)
-        cluster.api("POST", "/agents", {"name": SIDES["ours"][1], "queue": QUEUE})
-        environment = os.environ | {
-            "AMAS_URL": follower_url(cluster),
-            "AMAS_TOKEN": cluster.key,
-            "TEMPORAL_ADDRESS": f"127.0.0.1:{temporal_port}",
-            "PEER_DATABASE": cluster.variables["AMAS_PG"],
-            "WORKLOAD": json.dumps({"steps": STEPS, "slots": SLOTS, "longSteps": LONG_STEPS, "pageBytes": PAGE_BYTES}),
-            "no_proxy": "127.0.0.1",
-        }
-        for script in "with_amas.py", "with-amas.ts", "with_temporal.py":
-            start(stack, [*script_command(script), "worker"], environment)
-        figures = measure(options.seconds, options.rounds, environment)
-        check_not_throttled(temporal_port)
-        report(figures, version)
+    for setup in chosen_setups(options):
+        run(setup, options)
 
 
 main()

@@ -1,5 +1,5 @@
 // The TypeScript side, with the workload of workload.py, whose constants are in the variable WORKLOAD.
-// usage: with-amas.ts worker | with-amas.ts load AGENT CLIENTS SECONDS
+// usage: with-amas.ts worker _typescript[_run_ahead] | with-amas.ts load AGENT CLIENTS SECONDS
 
 import { createHash } from "node:crypto";
 import { Client, Worker } from "amas";
@@ -14,19 +14,24 @@ function page(index: number): string {
     .digest("hex");
 }
 
-async function work(): Promise<void> {
-  const worker = new Worker("bench_typescript", { slots, logger: null });
-  worker.agent<{ number: number }>("three_steps_typescript", async (ctx) => {
-    let number = ctx.parameters.number;
-    for (let step = 0; step < steps; step++) {
-      number = await ctx.step("increment", () => number + 1);
-    }
-    return number;
-  });
-  worker.agent<{ number: number }>("many_steps_typescript", async (ctx) => {
+async function work(suffix: string): Promise<void> {
+  const runAhead = suffix.endsWith("_run_ahead");
+  const options = { slots, logger: null, ...(runAhead && { runAhead }) };
+  const worker = new Worker(`bench${suffix}`, options);
+  if (!runAhead) {
+    worker.agent<{ number: number }>("three_steps_typescript", async (ctx) => {
+      let number = ctx.parameters.number;
+      for (let step = 0; step < steps; step++) {
+        number = await ctx.step("increment", () => number + 1);
+      }
+      return number;
+    });
+  }
+  const name = runAhead ? "many_read_only_steps_typescript" : "many_steps_typescript";
+  worker.agent<{ number: number }>(name, async (ctx) => {
     let bytes = 0;
     for (let index = 0; index < longSteps; index++) {
-      bytes += (await ctx.step("page", () => page(index))).length;
+      bytes += (await ctx.step("page", () => page(index), { readOnly: runAhead })).length;
     }
     return ctx.parameters.number + steps + bytes - longSteps * pageBytes;
   });
@@ -52,5 +57,5 @@ async function load(agent: string, clients: number, seconds: number): Promise<vo
   console.log(JSON.stringify({ seconds: now() - start, latencies }));
 }
 
-const [mode, agent, clients, seconds] = process.argv.slice(2);
-await (mode === "worker" ? work() : load(`${agent}_typescript`, Number(clients), Number(seconds)));
+const [mode, name = "", clients, seconds] = process.argv.slice(2);
+await (mode === "worker" ? work(name) : load(name, Number(clients), Number(seconds)));
