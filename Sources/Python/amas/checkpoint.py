@@ -106,6 +106,9 @@ class RecordedAs(NamedTuple):
     # True if `code` is a handler that may emit, and that a backtest does not call even if the checkpoint runs.
     has_handler: bool = False
     is_read_only: bool = False
+    # True if the function changes nothing outside the attempt, so that it may run ahead. A read-only one may still
+    # write to something that a backtest replaces, such as a framework's session.
+    has_no_effect: bool = False
     # False for a read-only function that reads what has changed since the task, such as the clock.
     runs_for_new_code: bool = True
     is_wait: bool = False

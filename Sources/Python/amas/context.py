@@ -55,7 +55,9 @@ Arguments = ParamSpec("Arguments")
 Value = TypeVar("Value")
 PROGRESS_BYTES: int = 500
 CANCELLATION_CHECK_SECONDS: float = 0.25
-_CLOCK: RecordedAs = RecordedAs(arguments=(), is_read_only=True, runs_for_new_code=False, is_reported=False)
+_CLOCK: RecordedAs = RecordedAs(
+    arguments=(), is_read_only=True, has_no_effect=True, runs_for_new_code=False, is_reported=False
+)
 
 
 @dataclass(frozen=True)

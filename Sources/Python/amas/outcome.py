@@ -7,11 +7,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._backtests.ending import store_ending
-from ._checkpoints.attempt import RELEASE, Attempt
+from ._checkpoints.attempt import RELEASE, Attempt, Suspension
 from ._checkpoints.divergence import Diverged
 from ._checkpoints.dry_replay import DryReplay, PathEnded
 from ._conversations.history import History
 from ._output.sender import RejectedItem
+from ._transport.backlog import RefusedWrite
 from ._transport.endpoints import log
 from ._transport.flushes import run_blocking
 from ._transport.lease import check_size
@@ -78,6 +79,14 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
     if suspension is None or (isinstance(suspension, dict) and "release" not in suspension):
         attempt.guard.report_suspicions(is_cut_short=suspension is not None and "approval" in suspension)
     try:
+        _report_step(attempt, value, suspension)
+    except RefusedWrite as write:
+        _fail(attempt, write.failure)
+    return True
+
+
+def _report_step(attempt: Attempt, value: object, suspension: Suspension | None) -> None:
+    try:
         if suspension is None:
             if attempt.lease.is_recorded:
                 store_ending(attempt)
@@ -92,7 +101,6 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
         _fail(attempt, rejection)
     except RejectedItem as item:
         _fail(attempt, item.failure)
-    return True
 
 
 def _check_end(attempt: Attempt, error: BaseException | None) -> None:
@@ -150,8 +158,13 @@ def _replay(attempt: Attempt, outcome: str, message: str) -> dict[str, object]:
 
 
 def _complete(
-    attempt: Attempt, fields: dict[str, object], subject: str, encoded: tuple[str, bytes] | None = None
+    attempt: Attempt,
+    fields: dict[str, object],
+    subject: str,
+    encoded: tuple[str, bytes] | None = None,
+    is_refusal: bool = False,
 ) -> None:
+    """The report that the cluster has refused a write of the backlog is the only call that may follow that write."""
     if not attempt.lines.is_empty and (lines := attempt.lines.send(LOG_SECONDS, keeps_last=True)):
         fields = {**fields, "lines": lines}
     lease = attempt.lease
@@ -160,7 +173,10 @@ def _complete(
         # A rejected item must not keep the step from reporting its failure.
         items.flush()
         items = None
-    run_blocking(lease.posting("complete", fields, subject, encoded, items=items))
+    if is_refusal:
+        lease.post_alone("complete", lease.body_of(fields, subject, None), subject)
+    else:
+        run_blocking(lease.posting("complete", fields, subject, encoded, items=items))
     outcome = next((text for field, text in _OUTCOMES.items() if field in fields), "has completed")
     lease.transport.announce(f"{lease.job['agent']} {outcome}:", lease.job["task_id"])
 
@@ -220,7 +236,8 @@ def _fail(attempt: Attempt, error: BaseException) -> None:
             failure |= {"diverged": True} if lease.reports_divergence else {}
         elif names := attempt.caught.to_forget(error, attempt.history.last_sequence):
             failure["forget"] = names
-    _complete(attempt, {"error": failure}, "the error")
+    is_refusal = lease.backlog is not None and error is lease.backlog.failure
+    _complete(attempt, {"error": failure}, "the error", is_refusal=is_refusal)
 
 
 def _leaves(error: BaseException) -> list[BaseException]:

@@ -53,6 +53,7 @@ class Worker:
 
     `version` names the worker's code; the default is AMAS_VERSION. A step stays with the version that first claims it.
     With `backtests="only"` it runs nothing else, and so needs no production credentials; "never" is the reverse.
+    With `run_ahead`, an agent waits for the commit of a read-only checkpoint only when something depends on it.
     """
 
     def __init__(
@@ -61,6 +62,7 @@ class Worker:
         *,
         version: str | None = None,
         backtests: Literal["only", "never"] | None = None,
+        run_ahead: bool = False,
         slots: int = 16,
         lease_seconds: int = 3,
         grace_seconds: float = 20,
@@ -90,6 +92,7 @@ class Worker:
         self.queue: str = queue
         self.version: str | None = version
         self._backtests: str | None = backtests
+        self._runs_ahead: bool = run_ahead
         self.name: str = name or f"{socket.gethostname()[:64]}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
         self._slots: Slots = Slots(slots, idle_seconds, self._wake_claims)
         self._lease_seconds: int = lease_seconds
@@ -275,7 +278,7 @@ class Worker:
 
         def accept(job: Job) -> None:
             try:
-                self._accept(Lease(transport, job, self.version, flusher))
+                self._accept(Lease(transport, job, self.version, flusher, self._runs_ahead))
             except Exception as error:
                 # This may be the thread of another step, whose own call has succeeded.
                 self._stops.put(error)

@@ -16,6 +16,7 @@ import pytest
 from amas._checkpoints import divergence
 from generated_agents import CODE_STYLES, AsyncAgent, ThreadedAgent, World, child_agent, generate, topics_of
 from generated_edits import EDITS, editable, edited, is_inserted_in_checkpoint
+from generated_lookups import AsyncLookups, LookupWorld, SlowTransport, ThreadedLookups
 from harness import eventually, unique
 from support import TIMEOUT, awaited_approval
 
@@ -40,6 +41,7 @@ if IS_FULL:
 AGENTS = {"threads": ThreadedAgent, "asyncio": AsyncAgent}
 FAULTS = ["crash", "error"]
 PARALLEL_RUNS = 8
+SAMPLED_POINTS = 16
 POLL_SECONDS = 0.01
 # Some waits end in memory, and others after a suspension.
 IDLE_SECONDS = 0.02
@@ -126,6 +128,41 @@ def test_once_and_race(memory, serve_in_memory, seed, style, version):
         program, style, FAULTS, functools.partial(serve_in_memory, version=version), run, memory.expire, worlds=worlds
     )
     assert bool(settled) == ("settled once" in str(program))
+
+
+@pytest.mark.parametrize("version", [None, "1"])
+@pytest.mark.parametrize("style", [ThreadedLookups, AsyncLookups])
+@pytest.mark.parametrize("seed", seeds("0:20", "4:6"))
+def test_running_ahead(memory, serve_in_memory, monkeypatch, seed, style, version):
+    """Each crash loses any suffix of the uncommitted writes. Nothing outside may have depended on them."""
+    monkeypatch.setattr(amas.worker, "Transport", lambda *_: SlowTransport(memory))
+    memory.approves_all = not seed % 2
+    program, worlds = generate(seed, has_waits=seed % 2), {}
+
+    def generated(ctx):
+        world = worlds[ctx.parameters["world"]]
+        if "child" in ctx.parameters:
+            return child_agent(ctx, world)
+        return None if ctx.parent_id else style(ctx, world).run_all(program)
+
+    agent = serve_in_memory(generated, version=version, run_ahead=True, idle_seconds=IDLE_SECONDS)
+
+    def outcome(point):
+        worlds[str(point)] = world = LookupWorld(memory, "crash", point)
+        task = run_to_end(memory, memory.submit(agent, {"world": str(point)}), messages_for(program))
+        assert task.error is None, f"{point} in {program}"
+        items = world.note_outputs(task)
+        assert world.problems == [], f"{point} in {program}"
+        return task.data, sorted(world.applied.values()), sorted(items), len(task.children)
+
+    expected = outcome(0)
+    points = range(1, worlds["0"].points + 1)
+    points = points if IS_FULL else random.sample(points, min(len(points), SAMPLED_POINTS))
+    with ThreadPoolExecutor(PARALLEL_RUNS) as pool:
+        for point, found in zip(points, pool.map(outcome, points), strict=True):
+            assert found == expected, f"{point} in {program}"
+    assert not IS_FULL or any(world.lost_writes for world in worlds.values())
+    assert [line["message"] for task in memory.tasks for line in task.lines if line.get("divergence")] == []
 
 
 class EditedRun:

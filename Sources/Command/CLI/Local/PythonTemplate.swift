@@ -29,7 +29,8 @@ struct PythonTemplate: AgentTemplate {
         import amas
 
         # A task stays with the version that has started it. Give each release its own.
-        worker = amas.Worker("\#(agentID)", version=os.environ.get("AMAS_VERSION", "1"))
+        # With run_ahead, an agent does not wait for the commit of a checkpoint that has read_only=True.
+        worker = amas.Worker("\#(agentID)", version=os.environ.get("AMAS_VERSION", "1"), run_ahead=True)
 
 
         def choose_greeting() -> str:

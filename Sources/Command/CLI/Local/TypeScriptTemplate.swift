@@ -68,7 +68,8 @@ struct TypeScriptTemplate: AgentTemplate {
         import { Worker } from "amas";
 
         // A task stays with the version that has started it. Give each release its own.
-        export const worker = new Worker("\#(agentID)", { version: process.env.AMAS_VERSION ?? "1" });
+        // With runAhead, an agent does not wait for the commit of a checkpoint that has readOnly: true.
+        export const worker = new Worker("\#(agentID)", { version: process.env.AMAS_VERSION ?? "1", runAhead: true });
 
         function chooseGreeting(): string {
           return Math.random() < 0.5 ? "Hello" : "Welcome";

@@ -86,6 +86,8 @@ class Attempt:
         self._deadline: float = 0
         self._on_overdue: Callable[[Attempt], None] = on_overdue
         self._timer: threading.Timer | None = None
+        if lease.backlog:
+            lease.backlog.on_failure = self.begin_suspension
 
     def load(self) -> None:
         self.history.load(self.lease, self.stream.add_stored_part)

@@ -152,7 +152,7 @@ class Steps:
     def bind_key(self, call: Call) -> None:
         """Records whose idempotency key this is, so that a replay notices if another call would get it."""
         is_unrecorded = call.has_data and not (call.entry or call.is_reserved or call.has_read_key)
-        if is_unrecorded and is_on_event_loop() and not call.needs_reservation:
+        if is_unrecorded and is_on_event_loop() and (not call.needs_reservation or self.store.skips_reservation(call)):
             # The loop must not block, so this runs beside the function.
             with Inside(None):
                 call.reservation = self._executor.submit(self.store.write_reservation, call)
@@ -199,11 +199,13 @@ class Steps:
             if self.directory:
                 self.directory.start(call)
             self.store.prepare(call)
-            if self._attempt.guard.is_strict and call.branch.fork and not is_on_event_loop():
+            is_strict = self._attempt.guard.is_strict and not self.store.skips_reservation(call)
+            if is_strict and call.branch.fork and not is_on_event_loop():
                 # Other branches may store what depends on this function, and a replay must know that it had begun.
                 self.store.reserve(call)
             if self._starts_once(call):
                 run_blocking(self.store.reserving(call))
+            run_blocking(self.store.catching_up(call))
             self._check_start(call, function)
             with checkpoint_span(self._attempt.lease, call.name):
                 value = self._try_repeatedly(call, function)
@@ -333,6 +335,8 @@ class Steps:
             call.needs_reservation = False
         if self._starts_once(call):
             yield from self.store.reserving(call)
+        # A reservation has taken the backlog along.
+        yield from self.store.catching_up(call)
 
     def _admit(self, call: Call, function: Callable[[], object]) -> None:
         self._attempt.observer.note_function_start(call, function)

@@ -13,7 +13,8 @@ from .._replay.clock import tick
 from .._replay.entry import Entry
 from .._replay.history import ATTACHMENT_PREFIX
 from .._replay.tree import Call
-from .._transport.flushes import Writing, run_blocking
+from .._transport.backlog import Write
+from .._transport.flushes import LARGEST_BODY_BYTES, Writing, run_blocking
 from .._transport.lease import DOWNLOAD_SECONDS, NoRoomForChild, check_size
 from .._values import conversion, exceptions, files
 from .._values.annotations import return_annotation
@@ -23,6 +24,8 @@ from ..errors import Cancelled, Error, NonRetryableError, OutcomeUnknown
 from .attempt import RELEASE, Attempt
 
 TOOL_NAME_BYTES: int = 256
+# A function that takes longer may have paid for a model's response, also without the gateway.
+COSTLY_SECONDS: float = 0.001
 # JSON returns an equal value of the same type, and the agent cannot change it.
 _UNCHANGED_TYPES: tuple[type, ...] = (str, int, bool, type(None))
 
@@ -83,9 +86,27 @@ class Store:
         self._deferred: list[Raised] = []
 
     def is_prepared(self, call: Call) -> bool:
-        """Whether `prepare` and `reserve` have nothing to do. Does not block."""
-        calls = [call, *call.branch.enclosing_calls()]
-        return not self._deferred and not any(each.needs_reservation for each in calls)
+        """Whether its function may start without `prepare`, `reserve` and `catching_up`. Does not block."""
+        if self._deferred or self._is_behind(call) or (call.needs_reservation and not self.skips_reservation(call)):
+            return False
+        return not any(each.needs_reservation for each in call.branch.enclosing_calls())
+
+    def skips_reservation(self, call: Call) -> bool:
+        """Such a call reserves its name only if it reads its idempotency key, or has checkpoints inside."""
+        lease = self._attempt.lease
+        # The cluster finds a stored model response by that name, which a replay could give to a parallel call.
+        needs_name = lease.stores_model_calls and call.branch.level.is_parallel
+        return lease.backlog is not None and call.has_no_effect and not needs_name
+
+    def catching_up(self, call: Call) -> Writing[None]:
+        """An effect must not depend on a value that a crash can still lose."""
+        if (backlog := self._attempt.lease.backlog) and self._is_behind(call):
+            yield from backlog.committing()
+
+    def _is_behind(self, call: Call) -> bool:
+        lease = self._attempt.lease
+        # A forked process has only a copy of the backlog, which nothing sends.
+        return bool(lease.backlog and not lease.backlog.is_committed and not call.has_no_effect and not lease.is_forked)
 
     def prepare(self, call: Call) -> None:
         """Stores what must be known in a replay before the function has any effect."""
@@ -326,6 +347,9 @@ class Store:
                 yield None
                 self._attach(topic, attached)
         subject = f"checkpoint {call.name!r}"
+        if value and not content and self._store_ahead(call, fields, subject, value):
+            self.note_stored(call, content, value)
+            return
         try:
             if "pending" in content:
                 response = yield from lease.posting("checkpoint", fields, subject)
@@ -341,6 +365,19 @@ class Store:
         if response.get("cancelling"):
             lease.is_cancelling = True
         self.note_stored(call, content, value)
+
+    def _store_ahead(self, call: Call, fields: dict[str, object], subject: str, value: bytes) -> bool:
+        """Returns false if the agent must wait for the commit. Does not block."""
+        lease = self._attempt.lease
+        if not lease.backlog or not call.has_no_effect or len(value) > LARGEST_BODY_BYTES or lease.is_forked:
+            return False
+        if self._attempt.stream.has_items_before(call):
+            return False
+        is_costly = lease.elapsed() - call.started_seconds > COSTLY_SECONDS
+        write = Write(lease.body_of(fields, subject, ("value", value)), subject, is_costly)
+        with lease.lock:
+            # A running effect, such as an enclosing one, could act on the value at any time.
+            return all(each.has_no_effect for each in self._attempt.running) and lease.backlog.add(write)
 
     def note_stored(self, call: Call, content: dict[str, Any], value: bytes | None) -> None:
         """Blocks only for a large value."""

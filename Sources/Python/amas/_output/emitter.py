@@ -188,6 +188,11 @@ class Emitter:
             self._attempt.observer.report()
         return outbox
 
+    def has_items_before(self, call: Call) -> bool:
+        """Whether the cluster lacks stream writes that may precede the call's outcome."""
+        outbox = self._items_before(call, is_wait=False)
+        return bool(outbox and (outbox.writes or outbox.failure))
+
     def posting(
         self,
         call: Call,

@@ -94,6 +94,18 @@ class Outbox:
         self._ended_parts: set[str] = set()
         with _senders_lock:
             self._sender: _Sender = _senders.get(lease.transport) or _senders.setdefault(lease.transport, _Sender())
+        if lease.backlog:
+            lease.backlog.on_empty = self._resume
+
+    def _resume(self) -> None:
+        """Its writes have waited for the checkpoints before them."""
+        with self._sender.lock:
+            if self.lease.backlog and self.lease.backlog.failure:
+                self.failure = self.lease.backlog.failure
+                self.progressed.set()
+            elif self.writes and not self._carried:
+                self._sender.schedule(self)
+                self._sender.hurry.set()
 
     def add(self, part: Part, value: bytes) -> None:
         with self._sender.lock:
@@ -260,6 +272,10 @@ class _Sender:
         for outbox in list(itertools.islice(self._scheduled, REQUEST_STREAMS)):
             del self._scheduled[outbox]
             if outbox.failure or outbox.lease.ended.is_set() or not outbox.writes:
+                continue
+            if outbox.lease.backlog and not outbox.lease.backlog.is_committed:
+                # Otherwise, the backlog schedules the outbox again when it is empty.
+                outbox.failure = outbox.lease.backlog.failure
                 continue
             share = _Share(outbox, [], [])
             shares.append(share)

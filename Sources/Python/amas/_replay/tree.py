@@ -518,6 +518,10 @@ class Call:
     def is_read_only(self) -> bool:
         return self.options.read_only or self.recorded_as.is_read_only
 
+    @property
+    def has_no_effect(self) -> bool:
+        return (self.options.read_only or self.recorded_as.has_no_effect) and not self.options.once
+
     def _read_inputs(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Inputs:
         """A key, or the arguments that an adapter declares, take the place of the function and its arguments."""
         volatile = self.branch.level.attempt.lease.volatile_texts

@@ -40,16 +40,37 @@ class Claimant(Protocol):
     def end_flush(self, jobs: list[dict[str, Any]]) -> None: ...
 
 
+class Preceding(Protocol):
+    """Writes of a lease that must be applied before each of its operations."""
+
+    def uncommitted(self) -> list[Any] | None:
+        """Each has the `body` of a checkpoint. None if the lease must send nothing more."""
+
+    def settle(self, writes: list[Any], results: list[dict[str, Any]]) -> None: ...
+
+
 class Operation:
-    """One call, after the stream writes that must precede it."""
+    """One call, after the checkpoints and stream writes that must precede it. Without a call, it sends only those."""
 
-    __slots__ = ("count", "encoded", "flusher", "frees_slot", "on_done", "results")
+    __slots__ = ("backlog", "carried", "flusher", "frees_slot", "members", "on_done", "results")
 
-    def __init__(self, flusher: "Flusher", call: str, body: bytes, writes: bytes, frees_slot: bool) -> None:
-        emit = b'{"emit":{"writes":[%b]}},' % writes if writes else b""
+    def __init__(
+        self,
+        flusher: "Flusher",
+        backlog: Preceding | None,
+        call: str = "",
+        body: bytes = b"",
+        writes: bytes = b"",
+        frees_slot: bool = False,
+    ) -> None:
         self.flusher: Flusher = flusher
-        self.encoded: bytes = b'%b{"%b":%b}' % (emit, call.encode(), body)
-        self.count: int = 2 if writes else 1
+        self.backlog: Preceding | None = backlog
+        # Its elements of the flush's `operations`.
+        self.members: list[bytes] = [b'{"emit":{"writes":[%b]}}' % writes] if writes else []
+        if call:
+            self.members.append(b'{"%b":%b}' % (call.encode(), body))
+        # The writes of the backlog that its flush has before it.
+        self.carried: list[Any] = []
         self.frees_slot: bool = frees_slot
         # Stays empty if the whole flush has failed.
         self.results: list[dict[str, Any]] = []
@@ -58,6 +79,43 @@ class Operation:
     @property
     def has_succeeded(self) -> bool:
         return bool(self.results) and self.results[-1]["status"] < 300
+
+
+class _Batch:
+    """The operations of one flush. It reads each backlog as late as possible, and has each write once."""
+
+    def __init__(self) -> None:
+        self.operations: list[Operation] = []
+        self.members: list[bytes] = []
+        self.size: int = 0
+        # Where each operation's own members begin.
+        self._starts: dict[Operation, int] = {}
+        self._places: dict[object, int] = {}
+
+    def add(self, operation: Operation) -> bool:
+        """Returns false if the flush is full."""
+        carried = operation.backlog.uncommitted() if operation.backlog else []
+        new = [write for write in carried or () if write not in self._places]
+        is_full = self.size >= FLUSH_BYTES or len(self.members) + len(new) + len(operation.members) > FLUSH_OPERATIONS
+        if is_full and self.operations:
+            return False
+        self.operations.append(operation)
+        if carried is None:
+            return True
+        operation.carried = carried
+        for write in new:
+            self._places[write] = len(self.members)
+            self.members.append(b'{"checkpoint":%b}' % write.body)
+        self._starts[operation] = len(self.members)
+        self.members += operation.members
+        self.size += sum(len(write.body) for write in new) + sum(map(len, operation.members))
+        return True
+
+    def distribute(self, results: list[dict[str, Any]]) -> None:
+        for operation, start in self._starts.items():
+            if operation.backlog and operation.carried:
+                operation.backlog.settle(operation.carried, [results[self._places[each]] for each in operation.carried])
+            operation.results = results[start : start + len(operation.members)]
 
 
 # Work that sync and async callers share. It yields each operation that it waits for, and None before it blocks.
@@ -84,14 +142,14 @@ class Flusher:
     ) -> None:
         self._transport: Transport = transport
         self._claimant: Claimant = claimant
-        self._start_thread: Callable[[Callable[[], None]], object] = start_thread
+        self.start_thread: Callable[[Callable[[], None]], object] = start_thread
         self._timeout: float = timeout
         self._lock: threading.RLock = threading.RLock()
         self._changed: threading.Condition = threading.Condition(self._lock)
         self._drained: threading.Condition = threading.Condition(self._lock)
         self._queue: deque[Operation] = deque()
         # The newest flush, while it is in flight. An older one has been overtaken, and holds nothing back.
-        self._flight: list[Operation] | None = None
+        self._flight: _Batch | None = None
         self._overtaken_at: float = 0
         self._ended_at: float = 0
         self._recent_sizes: deque[int] = deque([0], maxlen=3)
@@ -117,9 +175,10 @@ class Flusher:
 
     def run(self, operation: Operation) -> None:
         """Blocks until the operation has its results, or its flush has failed."""
-        batch = [operation]
+        batch = _Batch()
         with self._lock:
             if is_alone := not (self._flight or self._queue or self.is_crowded):
+                batch.add(operation)
                 self._begin(batch)
         if is_alone:
             self._send(batch, is_sender=False)
@@ -145,17 +204,17 @@ class Flusher:
     def _delay(self) -> float:
         return self._overtaken_at - time.monotonic() if self._flight else -math.inf
 
-    def _begin(self, batch: list[Operation]) -> None:
+    def _begin(self, batch: _Batch) -> None:
         self._flight = batch
-        seconds = OVERTAKE_FACTOR * max(self._recent_seconds) + len(batch) * CALL_ALLOWANCE_SECONDS / 10
+        seconds = OVERTAKE_FACTOR * max(self._recent_seconds) + len(batch.members) * CALL_ALLOWANCE_SECONDS / 10
         self._overtaken_at = time.monotonic() + min(max(seconds, SHORTEST_OVERTAKE_SECONDS), LONGEST_OVERTAKE_SECONDS)
-        self._recent_sizes.append(len(batch))
+        self._recent_sizes.append(len(batch.operations))
 
     def _wake_sender(self) -> None:
         if self._free_senders:
             self._changed.notify()
         elif self._senders < MOST_SENDERS:
-            self._start_thread(self._serve)
+            self.start_thread(self._serve)
             self._senders += 1
             self._free_senders += 1
 
@@ -163,8 +222,8 @@ class Flusher:
         while batch := self._next_batch():
             self._send(batch, is_sender=True)
 
-    def _next_batch(self) -> list[Operation]:
-        """Empty if the thread is no longer needed."""
+    def _next_batch(self) -> _Batch | None:
+        """None if the thread is no longer needed."""
         with self._lock:
             while not self._queue or self._delay() > 0:
                 if self._queue:
@@ -172,14 +231,11 @@ class Flusher:
                 elif self._is_closed or not (self._changed.wait(IDLE_SECONDS) or self._queue):
                     self._senders -= 1
                     self._free_senders -= 1
-                    return []
+                    return None
             self._free_senders -= 1
-            batch = []
-            size = count = 0
-            while self._queue and size < FLUSH_BYTES and count + self._queue[0].count <= FLUSH_OPERATIONS:
-                batch.append(self._queue.popleft())
-                size += len(batch[-1].encoded)
-                count += batch[-1].count
+            batch = _Batch()
+            while self._queue and batch.add(self._queue[0]):
+                self._queue.popleft()
             self._begin(batch)
             if self._queue:
                 # Without another thread, this one sends the rest.
@@ -187,21 +243,25 @@ class Flusher:
                     self._wake_sender()
             return batch
 
-    def _send(self, batch: list[Operation], is_sender: bool) -> None:
-        claim = self._claimant.begin_flush(sum(operation.frees_slot for operation in batch))
+    def _send(self, batch: _Batch, is_sender: bool) -> None:
+        # An earlier flush may have carried the whole backlog that this one was to send.
+        freed_slots = sum(operation.frees_slot for operation in batch.operations)
+        claim = self._claimant.begin_flush(freed_slots) if batch.members else None
         jobs: list[dict[str, Any]] = []
         start = time.monotonic()
         try:
-            jobs = self._exchange(batch, claim)
+            if batch.members:
+                jobs = self._exchange(batch, claim)
         except (Error, ValueError, LookupError, TypeError) as error:
             # Each call is then repeated alone, with its own error and its own retries.
             log.debug("a flush failed: %s", error)
         finally:
-            for operation in batch:
+            for operation in batch.operations:
                 if operation.on_done:
                     operation.on_done()
             with self._lock:
-                self._recent_seconds.append(time.monotonic() - start)
+                if batch.members:
+                    self._recent_seconds.append(time.monotonic() - start)
                 if self._flight is batch:
                     self._flight = None
                     self._ended_at = time.monotonic()
@@ -214,14 +274,10 @@ class Flusher:
             if claim:
                 self._claimant.end_flush(jobs)
 
-    def _exchange(self, batch: list[Operation], claim: bytes | None) -> list[dict[str, Any]]:
+    def _exchange(self, batch: _Batch, claim: bytes | None) -> list[dict[str, Any]]:
         """Returns the jobs of the claim."""
-        operations = b",".join(operation.encoded for operation in batch)
-        body = b'{"operations":[%b]%b}' % (operations, b',"claim":' + claim if claim else b"")
-        timeout = self._timeout + len(batch) * CALL_ALLOWANCE_SECONDS
+        body = b'{"operations":[%b]%b}' % (b",".join(batch.members), b',"claim":' + claim if claim else b"")
+        timeout = self._timeout + len(batch.members) * CALL_ALLOWANCE_SECONDS
         reply = self._transport.call("POST", "/work/flush", body, timeout=timeout, retry=lambda: False)
-        start = 0
-        for operation in batch:
-            operation.results = reply["results"][start : start + operation.count]
-            start += operation.count
+        batch.distribute(reply["results"])
         return list(reply["claim"]["body"]["jobs"]) if claim and reply["claim"]["status"] == 200 else []

@@ -10,6 +10,7 @@ from typing import Any, NoReturn, Protocol
 
 from .._values.encoding import encode
 from ..errors import AccessDenied, APIError, Error, Interrupted, NonRetryableError, Unavailable
+from .backlog import Backlog
 from .endpoints import LONGEST_BACKOFF_SECONDS, RETRIED_STATUSES, Transport, log, within
 from .flushes import FLUSHED_CALLS, LARGEST_BODY_BYTES, Flusher, Operation, Writing, run_blocking
 
@@ -44,7 +45,12 @@ class Items(Protocol):
 
 class Lease:
     def __init__(
-        self, transport: Transport, job: dict[str, Any], version: str | None = None, flusher: Flusher | None = None
+        self,
+        transport: Transport,
+        job: dict[str, Any],
+        version: str | None = None,
+        flusher: Flusher | None = None,
+        runs_ahead: bool = False,
     ) -> None:
         self.transport: Transport = transport
         # None in a cluster without protocol 3.
@@ -83,10 +89,18 @@ class Lease:
         self.progress: dict[str, object] = {}
         self.sent_progress: dict[str, object] = self.progress
         self._claimed_at: float = time.monotonic()
+        self.backlog: Backlog | None = None
+        if runs_ahead and self.flusher and not self.is_dry:
+            self.backlog = Backlog(self, self.flusher)
 
     @property
     def stores_model_calls(self) -> bool:
         return self.is_recorded or bool(self.job.get("replay_model_calls"))
+
+    @property
+    def is_forked(self) -> bool:
+        """A process that the agent has forked lacks the flusher's threads."""
+        return os.getpid() != self.pid
 
     def elapsed(self) -> float:
         """The seconds since the claim, in which the protocol expresses times."""
@@ -132,19 +146,17 @@ class Lease:
         items: Items | None = None,
     ) -> Writing[Any]:
         """`post` for a caller that may be unable to block, or that has items."""
-        body = checked_json({"lease": self.token, **fields}, subject)
-        if encoded:
-            # Unlike formatting, `join` releases the GIL while it copies a large value.
-            body = b"".join((body[:-1], b',"%b":' % encoded[0].encode(), encoded[1], b"}"))
+        body = self.body_of(fields, subject, encoded)
         fits_flush = call in FLUSHED_CALLS and not headers and len(body) <= LARGEST_BODY_BYTES
-        # A forked process lacks the flusher's threads.
-        if self.flusher and fits_flush and os.getpid() == self.pid:
+        is_forked = self.is_forked
+        backlog = None if is_forked else self.backlog
+        if self.flusher and fits_flush and not is_forked:
             writes = items.begin_carrying() if items else b""
             if items and writes is None:
                 yield None
                 items.commit()
             frees_slot = call == "complete" and encoded is not None
-            operation = Operation(self.flusher, call, body, writes or b"", frees_slot)
+            operation = Operation(self.flusher, backlog, call, body, writes or b"", frees_slot)
             try:
                 yield operation
             finally:
@@ -156,8 +168,22 @@ class Lease:
                 kind = AccessDenied if status in (401, 403) else APIError
                 self._raise(kind(status, operation.results[-1]["body"]), subject)
         yield None
+        if backlog:
+            backlog.commit()
         if items:
             items.commit()
+        return self.post_alone(call, body, subject, timeout, headers)
+
+    def body_of(self, fields: dict[str, object], subject: str, encoded: tuple[str, bytes] | None) -> bytes:
+        body = checked_json({"lease": self.token, **fields}, subject)
+        if not encoded:
+            return body
+        # Unlike formatting, `join` releases the GIL while it copies a large value.
+        return b"".join((body[:-1], b',"%b":' % encoded[0].encode(), encoded[1], b"}"))
+
+    def post_alone(
+        self, call: str, body: bytes, subject: str, timeout: float = CALL_SECONDS, headers: dict[str, str] | None = None
+    ) -> Any:
         try:
             if call == "spawn" and self.flusher:
                 return self._spawn(body)

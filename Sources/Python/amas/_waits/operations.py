@@ -45,7 +45,7 @@ Value = TypeVar("Value")
 Site = tuple[str, int]
 CHILDREN_PER_REQUEST: int = 200
 # For what reads the cluster: a backtest gets what the recorded task has read.
-_READING: RecordedAs = RecordedAs(is_read_only=True, runs_for_new_code=False, is_reported=False)
+_READING: RecordedAs = RecordedAs(is_read_only=True, has_no_effect=True, runs_for_new_code=False, is_reported=False)
 
 
 @dataclass(frozen=True)

@@ -17,8 +17,10 @@ from ._objects import TAG
 GATEWAY_URL: str = "http://amas.invalid/v1"
 # For an adapter's own bookkeeping.
 INTERNAL: RecordedAs = RecordedAs(is_read_only=True, runs_for_new_code=False, is_reported=False)
+# For the part of it that only marks a place in the run.
+MARKER: RecordedAs = INTERNAL._replace(has_no_effect=True)
 # For what a framework gets from the user's code besides tools, such as its instructions.
-CALLBACK: RecordedAs = RecordedAs(is_read_only=True, is_reported=False)
+CALLBACK: RecordedAs = RecordedAs(is_read_only=True, has_no_effect=True, is_reported=False)
 
 
 def running_backtest() -> Backtest | None:
@@ -38,6 +40,7 @@ def model_turn(urls: Callable[[], Iterable[object]], prompt: object, readable: C
     return RecordedAs(
         arguments=(prompt,),
         is_read_only=running_backtest() is not None and all(map(is_cluster, urls())),
+        has_no_effect=True,
         is_model_turn=True,
         comparable=lambda stored: _or_whole(readable, untagged(stored)),
     )
@@ -55,6 +58,7 @@ def tool_call(tool: str, arguments: object, code: object) -> RecordedAs:
         all_arguments=None if identifying is arguments else (arguments,),
         code=code,
         is_read_only=tool in current()._read_only_tools,
+        has_no_effect=tool in current()._read_only_tools,
         comparable=lambda stored: _or_whole(_output, untagged(stored)),
     )
 

@@ -35,16 +35,20 @@ MESSAGE_DEPTH: int = 4
 
 def recorded_node(task: Any) -> RecordedAs:
     context = current()
-    if not context._lease.is_recorded:
+    if not context._lease.is_recorded and not context._lease.backlog:
         return RecordedAs()
     # The further steps are the node's edges.
     steps = getattr(task.proc, "steps", [task.proc])
     is_built_in = task.name == START or all(_is_built_in(step) for step in steps[: len(steps) - len(task.writers) or 1])
+    is_read_only = is_built_in or task.name in context._read_only_nodes
+    if not context._lease.is_recorded:
+        return RecordedAs(has_no_effect=is_read_only)
     return RecordedAs(
         kind=f"node {task.name}",
         arguments=() if is_built_in else (_without_metadata(task.input, MESSAGE_DEPTH),),
         code=steps[: len(steps) - len(task.writers) or 1],
-        is_read_only=is_built_in or task.name in context._read_only_nodes,
+        is_read_only=is_read_only,
+        has_no_effect=is_read_only,
         always_runs=is_built_in,
         is_reported=not is_built_in,
         comparable=_writes,

@@ -22,7 +22,7 @@ from ..checkpoint import AS_CALLED, FrameworkCheckpoint, RecordedAs, RetryPolicy
 from ..context import Context, current
 from ..errors import NonRetryableError, OutcomeUnknown, Rejected
 from . import _objects
-from ._backtests import INTERNAL, running_backtest
+from ._backtests import MARKER, running_backtest
 from ._cancellations import Cancellation
 from ._inputs import as_stored
 
@@ -208,12 +208,12 @@ class Run:
 
     def begin(self, name: str, *inputs: object) -> None:
         inputs = as_stored(_own_name, inputs)
-        options = FrameworkCheckpoint(label(name), recorded_as=INTERNAL)
+        options = FrameworkCheckpoint(label(name), recorded_as=MARKER)
         self._set_name(self.context.step(options, _own_name, *inputs))
 
     async def begin_async(self, name: str, *inputs: object) -> None:
         inputs = as_stored(_own_name_async, inputs)
-        options = FrameworkCheckpoint(label(name), recorded_as=INTERNAL)
+        options = FrameworkCheckpoint(label(name), recorded_as=MARKER)
         self._set_name(await self.context.astep(options, _own_name_async, *inputs))
 
     def _set_name(self, name: str) -> None:
@@ -301,7 +301,7 @@ class Run:
                 request = name, f"Call {tool}", {"tool": tool, **details}
                 if self.context._turn or self.branch.is_in_race:
                     # The wait has a name of its own, so this records that the run has reached the part.
-                    recorded_as = INTERNAL._replace(kind=f"request {tool}", arguments=(details,))
+                    recorded_as = MARKER._replace(kind=f"request {tool}", arguments=(details,))
                     await Unit(name, _own_name_async, recorded_as=recorded_as).run_async()
                     await self.context.aapproval(*request, public=is_public)
                 else:

@@ -237,7 +237,7 @@ class _Backend(JournalCallableOperationBackend[Any]):
 
     def _with_handler(self, recorded_as: RecordedAs) -> RecordedAs:
         handler = getattr(self._durability, "_event_stream_handler", None)
-        return recorded_as._replace(code=handler, has_handler=True) if handler else recorded_as
+        return recorded_as._replace(code=handler, has_handler=True, has_no_effect=False) if handler else recorded_as
 
     async def _recorded_as(self, operation: object, cache_key: tuple[Any, ...], ctx: RunContext[Any]) -> RecordedAs:
         if isinstance(operation, ModelRequestId | ModelCompactMessagesId | ModelCountTokensId):

@@ -1,0 +1,122 @@
+"""Generated agents that look something up before each part of their program, and use the value in one of four ways.
+
+A lookup returns a new value each time it runs, so the world sees two values for a label if one was used and then lost.
+"""
+
+import json
+import random
+import time
+import uuid
+import zlib
+from collections import defaultdict
+
+import amas
+from amas._checkpoints.attempt import attempt_of
+from amas._replay.current import current_branch
+from amas.testing._transport import MemoryTransport
+from generated_agents import AsyncAgent, ThreadedAgent, World
+
+LOOKUP = amas.Checkpoint("lookup", read_only=True)
+LOOKUPS = 3
+USES = ["effect", "item", "child", "nothing"]
+COMMIT_SECONDS = 0.003
+
+
+class SlowTransport(MemoryTransport):
+    def _flush(self, request):
+        time.sleep(COMMIT_SECONDS)
+        return super()._flush(request)
+
+
+class LookupWorld(World):
+    def __init__(self, memory, *interruption):
+        super().__init__(self._kill, *interruption)
+        self.emits_between_calls = False
+        self.lost_writes = 0
+        self._memory = memory
+        self._used = defaultdict(set)
+
+    def _kill(self, token):
+        """The cluster gets any prefix of the uncommitted writes."""
+        lease = attempt_of(current_branch()).lease
+        writes = lease.backlog.uncommitted()
+        kept = random.randint(0, len(writes))
+        with self._memory.changed:
+            for write in writes[:kept]:
+                lease.transport._result_of("checkpoint", json.loads(write.body))
+            self._memory.expire(token)
+        self.lost_writes += len(writes) - kept
+
+    def use(self, label, values):
+        self._used[label].add(tuple(values))
+        if len(self._used[label]) > 1:
+            self.problems.append(f"{label} has used a value that was lost")
+
+    def note_outputs(self, task):
+        """Everything that has left the task must fit the values that it has kept."""
+        parameters = [child.job()["parameters"] for child in task.children.values()]
+        children = [each["values"] for each in parameters if "values" in each]
+        items = [item for item in task.stream.values() if isinstance(item, list)]
+        stored = {str(entry.get("value")) for entry in task.checkpoints.values()}
+        for label, values in [*children, *items, ("result", task.data.pop())]:
+            self.use(label, values)
+        self.problems += [f"{label} is lost" for label, used in self._used.items() if not {*min(used)} <= stored]
+        return [item[0] if isinstance(item, list) else item for item in task.stream.values()]
+
+
+def look_up(label):
+    return uuid.uuid4().hex
+
+
+def use_of(label):
+    return USES[zlib.crc32(label.encode()) % len(USES)]
+
+
+class ThreadedLookups(ThreadedAgent):
+    def look_up(self, label):
+        values = [self.ctx.step(LOOKUP, look_up, label) for _ in range(LOOKUPS)]
+        self.world.point(self.ctx)
+        return values
+
+    def run_all(self, program):
+        return [self.run(program, "", "start"), self.look_up("result")]
+
+    def run(self, node, scope, previous):
+        label = f"{scope}.{node[1]}"
+        values = self.look_up(label)
+        match use_of(label):
+            case "effect":
+                self.ctx.step("use", self.use, label, values)
+            case "item":
+                self.ctx.emit([label, values])
+            case "child":
+                self.ctx.spawn(self.ctx.agent, self.ctx.parameters | {"values": [label, values]})
+        return super().run(node, scope, previous)
+
+    def use(self, label, values):
+        self.world.use(label, values)
+        self.world.point(self.ctx)
+
+
+class AsyncLookups(AsyncAgent):
+    async def look_up(self, label):
+        values = [await self.ctx.astep(LOOKUP, look_up, label) for _ in range(LOOKUPS)]
+        self.world.point(self.ctx)
+        return values
+
+    async def run_all(self, program):
+        return [await self.run(program, "", "start"), await self.look_up("result")]
+
+    async def run(self, node, scope, previous):
+        label = f"{scope}.{node[1]}"
+        values = await self.look_up(label)
+        match use_of(label):
+            case "effect":
+                await self.ctx.astep("use", self.use, label, values)
+            case "item":
+                self.ctx.emit([label, values])
+            case "child":
+                await self.ctx.aspawn(self.ctx.agent, self.ctx.parameters | {"values": [label, values]})
+        return await super().run(node, scope, previous)
+
+    use = ThreadedLookups.use
