@@ -47,20 +47,24 @@ class LookupWorld(World):
             self._memory.expire(token)
         self.lost_writes += len(writes) - kept
 
-    def use(self, label, values):
+    def use(self, task, label, values):
+        with self._memory.changed:
+            stored = {str(entry.get("value")) for entry in task.checkpoints.values()}
         self._used[label].add(tuple(values))
-        if len(self._used[label]) > 1:
-            self.problems.append(f"{label} has used a value that was lost")
+        if len(self._used[label]) > 1 or not stored.issuperset(values):
+            self.problems.append(f"{label} has used a value that was not committed")
+
+    def use_in_effect(self, ctx, label, values):
+        self.use(next(task for task in self._memory.tasks if task.id == ctx.task_id), label, values)
+        self.point(ctx)
 
     def note_outputs(self, task):
         """Everything that has left the task must fit the values that it has kept."""
         parameters = [child.job()["parameters"] for child in task.children.values()]
         children = [each["values"] for each in parameters if "values" in each]
         items = [item for item in task.stream.values() if isinstance(item, list)]
-        stored = {str(entry.get("value")) for entry in task.checkpoints.values()}
         for label, values in [*children, *items, ("result", task.data.pop())]:
-            self.use(label, values)
-        self.problems += [f"{label} is lost" for label, used in self._used.items() if not {*min(used)} <= stored]
+            self.use(task, label, values)
         return [item[0] if isinstance(item, list) else item for item in task.stream.values()]
 
 
@@ -94,8 +98,7 @@ class ThreadedLookups(ThreadedAgent):
         return super().run(node, scope, previous)
 
     def use(self, label, values):
-        self.world.use(label, values)
-        self.world.point(self.ctx)
+        self.world.use_in_effect(self.ctx, label, values)
 
 
 class AsyncLookups(AsyncAgent):
