@@ -7,7 +7,6 @@ import json
 import random
 import time
 import uuid
-import zlib
 from collections import defaultdict
 
 import amas
@@ -22,7 +21,22 @@ USES = ["effect", "item", "child", "nothing"]
 COMMIT_SECONDS = 0.003
 
 
+def stored_values(task):
+    return {str(entry.get("value")) for entry in task.checkpoints.values()}
+
+
 class SlowTransport(MemoryTransport):
+    def __init__(self, cluster):
+        super().__init__(cluster)
+        # A replay discards such an item, but a reader may have seen it.
+        self.early_items = []
+
+    def _emit(self, write):
+        if task := self.cluster.leases.get(write["lease"]):
+            items = [item for item in write["values"] if isinstance(item, list)]
+            self.early_items += [label for label, values in items if not stored_values(task).issuperset(values)]
+        return super()._emit(write)
+
     def _flush(self, request):
         time.sleep(COMMIT_SECONDS)
         return super()._flush(request)
@@ -49,7 +63,7 @@ class LookupWorld(World):
 
     def use(self, task, label, values):
         with self._memory.changed:
-            stored = {str(entry.get("value")) for entry in task.checkpoints.values()}
+            stored = stored_values(task)
         self._used[label].add(tuple(values))
         if len(self._used[label]) > 1 or not stored.issuperset(values):
             self.problems.append(f"{label} has used a value that was not committed")
@@ -72,8 +86,9 @@ def look_up(label):
     return uuid.uuid4().hex
 
 
-def use_of(label):
-    return USES[zlib.crc32(label.encode()) % len(USES)]
+def use_of(node):
+    """The nodes are numbered, so even a small program has every use."""
+    return USES[int(node[1].removeprefix("n").replace("top", "3")) % len(USES)]
 
 
 class ThreadedLookups(ThreadedAgent):
@@ -88,7 +103,7 @@ class ThreadedLookups(ThreadedAgent):
     def run(self, node, scope, previous):
         label = f"{scope}.{node[1]}"
         values = self.look_up(label)
-        match use_of(label):
+        match use_of(node):
             case "effect":
                 self.ctx.step("use", self.use, label, values)
             case "item":
@@ -113,7 +128,7 @@ class AsyncLookups(AsyncAgent):
     async def run(self, node, scope, previous):
         label = f"{scope}.{node[1]}"
         values = await self.look_up(label)
-        match use_of(label):
+        match use_of(node):
             case "effect":
                 await self.ctx.astep("use", self.use, label, values)
             case "item":

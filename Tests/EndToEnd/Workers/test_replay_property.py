@@ -135,7 +135,8 @@ def test_once_and_race(memory, serve_in_memory, seed, style, version):
 @pytest.mark.parametrize("seed", seeds("0:20", "4:6"))
 def test_running_ahead(memory, serve_in_memory, monkeypatch, seed, style, version):
     """Each crash loses any suffix of the uncommitted writes. Nothing outside may have depended on them."""
-    monkeypatch.setattr(amas.worker, "Transport", lambda *_: SlowTransport(memory))
+    transport = SlowTransport(memory)
+    monkeypatch.setattr(amas.worker, "Transport", lambda *_: transport)
     memory.approves_all = not seed % 2
     program, worlds = generate(seed, has_waits=seed % 2), {}
 
@@ -161,6 +162,7 @@ def test_running_ahead(memory, serve_in_memory, monkeypatch, seed, style, versio
     with ThreadPoolExecutor(PARALLEL_RUNS) as pool:
         for point, found in zip(points, pool.map(outcome, points), strict=True):
             assert found == expected, f"{point} in {program}"
+    assert transport.early_items == []
     assert not IS_FULL or any(world.lost_writes for world in worlds.values())
     assert [line["message"] for task in memory.tasks for line in task.lines if line.get("divergence")] == []
 
