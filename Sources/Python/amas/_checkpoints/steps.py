@@ -329,7 +329,8 @@ class Steps:
         if call.branch.level.call:
             yield None
             self.store.prepare(call)
-            self.store.reserve(call)
+            if not self.store.skips_reservation(call):
+                self.store.reserve(call)
         elif call.needs_reservation:
             yield from self.store.reserving(call)
             call.needs_reservation = False

@@ -92,7 +92,7 @@ class Store:
         return not any(each.needs_reservation for each in call.branch.enclosing_calls())
 
     def skips_reservation(self, call: Call) -> bool:
-        """Such a call reserves its name only if it reads its idempotency key, or has checkpoints inside."""
+        """Such a call reserves its name only if it reads its key or has checkpoints inside, and does not wait then."""
         lease = self._attempt.lease
         # The cluster finds a stored model response by that name, which a replay could give to a parallel call.
         needs_name = lease.stores_model_calls and call.branch.level.is_parallel
@@ -347,7 +347,8 @@ class Store:
                 yield None
                 self._attach(topic, attached)
         subject = f"checkpoint {call.name!r}"
-        if value and not content and self._store_ahead(call, fields, subject, value):
+        may_run_ahead = self.skips_reservation(call) if "pending" in content else value and not content
+        if may_run_ahead and self._store_ahead(call, fields, subject, value):
             self.note_stored(call, content, value)
             return
         try:
@@ -366,18 +367,20 @@ class Store:
             lease.is_cancelling = True
         self.note_stored(call, content, value)
 
-    def _store_ahead(self, call: Call, fields: dict[str, object], subject: str, value: bytes) -> bool:
-        """Returns false if the agent must wait for the commit. Does not block."""
+    def _store_ahead(self, call: Call, fields: dict[str, object], subject: str, value: bytes | None) -> bool:
+        """For a value or a reservation. Returns false if the agent must wait for the commit. Does not block."""
         lease = self._attempt.lease
-        if not lease.backlog or not call.has_no_effect or len(value) > LARGEST_BODY_BYTES or lease.is_forked:
+        if not lease.backlog or not call.has_no_effect or lease.is_forked:
             return False
-        if self._attempt.stream.has_items_before(call):
+        if value and (len(value) > LARGEST_BODY_BYTES or self._attempt.stream.has_items_before(call)):
             return False
-        is_costly = lease.elapsed() - call.started_seconds > COSTLY_SECONDS
-        write = Write(lease.body_of(fields, subject, ("value", value)), subject, is_costly)
+        body = lease.body_of(fields, subject, ("value", value) if value else None)
+        is_costly = bool(value) and lease.elapsed() - call.started_seconds > COSTLY_SECONDS
         with lease.lock:
             # A running effect, such as an enclosing one, could act on the value at any time.
-            return all(each.has_no_effect for each in self._attempt.running) and lease.backlog.add(write)
+            if not all(each.has_no_effect for each in self._attempt.running):
+                return False
+            return lease.backlog.add(Write(body, subject, is_costly, is_reservation=not value))
 
     def note_stored(self, call: Call, content: dict[str, Any], value: bytes | None) -> None:
         """Blocks only for a large value."""

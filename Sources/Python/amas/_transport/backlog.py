@@ -40,6 +40,7 @@ class Write:
     subject: str
     # Its function has run long enough to have called a model.
     is_costly: bool
+    is_reservation: bool
     is_committed: bool = False
 
 
@@ -135,7 +136,7 @@ class Backlog:
                     self._fail(error)
 
     def _accept(self, write: Write, response: dict[str, Any]) -> None:
-        if not response["stored"]:
+        if not response["stored"] and not write.is_reservation:
             self._fail(Error(f"{write.subject} already has other content; the step must replay it"))
             return
         if response.get("cancelling"):

@@ -295,7 +295,8 @@ class MemoryTransport(Transport):
             if "directory" in request:
                 content["directory"] = {"packs": request["directory"]["packs"]}
             self.store(task, request, {"once": known["once"], **content} if known and "once" in known else content)
-        return {"stored": is_free, "cancelling": task.is_cancelling}
+        is_repeated = known and "value" in request and known.get("value", ...) == request["value"]
+        return {"stored": bool(is_free or is_repeated), "cancelling": task.is_cancelling}
 
     def _checkpoints(self, task: MemoryTask, request: Json) -> Json:
         names = sorted(name for name in task.checkpoints if name > request.get("cursor", ""))
