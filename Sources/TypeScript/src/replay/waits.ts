@@ -112,6 +112,8 @@ export class Wait implements Operation {
 
   async run(call: Call): Promise<void> {
     const attempt = this.#attempt;
+    // The agent may have given up the wait in the microtasks since its admission.
+    if (call.state === "finished") return;
     attempt.readiness.open(call);
     // Taking holds back the level's other writes, so parallel waits first register together.
     let isReady = attempt.calls.size === 1 || (await this.#write(call, "wait", { take: false })).ready;

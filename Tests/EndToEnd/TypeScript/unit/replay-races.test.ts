@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { assertFails, Declined, failing, resultOf, retry, start } from "./replay-support.ts";
+import { assertFails, crash, Declined, failing, resultOf, retry, start } from "./replay-support.ts";
 
 for (const interrupt of [false, true]) {
   test(`each wait can win ctx.race, and the losers give up, with interrupt ${interrupt}`, async () => {
@@ -137,4 +137,16 @@ test("a loop that swallows a cancellation has no further effect", async () => {
   const { run } = await start(loop, {}, { cancelGraceSeconds: 60 });
   await run.cancel();
   assert.equal(pay.calls, 0);
+});
+
+test("a wait may be given up in any microtask after the end of a replay", async () => {
+  for (let microtasks = 0; microtasks < 16; microtasks++) {
+    const agent = async (ctx) => {
+      await Promise.race([ctx.receive("never"), ctx.step("first", () => sleep(3))]);
+      if (ctx.attempt === 1) await crash(ctx);
+      for (let count = 0; count < microtasks; count++) await null;
+      return Promise.all([ctx.step("second", () => 2), ctx.step("third", () => 3)]);
+    };
+    assert.deepEqual(await resultOf(agent), [2, 3]);
+  }
 });
