@@ -32,6 +32,7 @@ const MOST_INTERRUPTIONS = 10_000;
 /** What the attempts of a worker share. */
 export interface Host {
   readonly version: string | undefined;
+  readonly runAhead: boolean;
   readonly errors: ErrorClasses;
   readonly slots: Slots;
   idleSeconds: number;
@@ -116,6 +117,8 @@ export class Attempt {
   callCount = 0;
   /** The running requests that are no calls, such as those for a model. */
   requests = 0;
+  /** The checkpoints without `readOnly` whose functions run or are about to. */
+  effects = 0;
   /** True if its running work is not expected to finish. */
   isStalled = false;
   /** Writes to the task's journal and the worker's log. */
@@ -135,6 +138,12 @@ export class Attempt {
       this.#resolveEnded = resolve;
     });
     lease.signal.addEventListener("abort", () => this.fail(lease.signal.reason));
+    lease.onFailure = (error): void => this.fail(error);
+  }
+
+  /** A running effect could use an uncommitted value through a variable, without making another call. */
+  get mayRunAhead(): boolean {
+    return this.host.runAhead && this.effects === 0 && !this.lease.job.dry_replay && !this.backtest;
   }
 
   openLevel(call?: Call): Level {

@@ -1,6 +1,7 @@
 /** What all checkpoints and waits have in common: a call gets a name, and is then replayed or run. */
 
 import { Cancelled, Diverged, Interrupted, NonRetryableError, RetryLater } from "../errors.ts";
+import type { Ahead } from "../transport/backlog.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 import { causesOf, fromStored, toStored } from "../values/stored-errors.ts";
 import { digest } from "../values/text.ts";
@@ -229,11 +230,16 @@ export function noteDuration(call: Call): void {
 }
 
 /** Stores a value or an error. */
-export async function store(attempt: Attempt, name: string, content: Content, fields: object = {}): Promise<void> {
+export function store(
+  attempt: Attempt,
+  name: string,
+  content: Content,
+  fields: object = {},
+  ahead?: Ahead,
+): Promise<void> {
   const { notes, ...outcome } = content;
   const request = { ...fields, ...outcome, name, call: encodeNotes(notes), ended: attempt.lease.elapsed };
-  const response = await attempt.lease.write("checkpoint", request, `the checkpoint "${name}"`);
-  if (!response.stored) throw new Error(`the checkpoint "${name}" already has other content; the step must replay it`);
+  return attempt.lease.store(name, request, ahead);
 }
 
 /** Keeps what a call has stored for the next try of an enclosing checkpoint, and returns its delivery. */

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cancelled, Interrupted, NonRetryableError, OutcomeUnknown, RetryLater } from "../errors.ts";
+import type { Ahead } from "../transport/backlog.ts";
 import { withFiles } from "../values/file.ts";
 import { type Json, parse, RawJson, stringify } from "../values/json.ts";
 import { causesOf } from "../values/stored-errors.ts";
@@ -24,6 +25,8 @@ const TOOL_BYTES = 256;
 /** The arguments are stored inside an error, which has at most 16 KiB. */
 const ARGUMENTS_BYTES = 8_000;
 const POLL_MILLISECONDS = 10;
+/** No model responds faster. */
+const SLOW_MILLISECONDS = 1;
 const NEVER_RETRIED = [NonRetryableError, RetryLater, Cancelled, Interrupted];
 
 export interface RetryPolicy {
@@ -43,7 +46,7 @@ export interface StepOptions extends BranchOptions {
   retry?: RetryPolicy;
   /** Marks the checkpoint as a call of this tool in the task's trace. */
   tool?: string;
-  /** The function has no effect, so a backtest may call it. */
+  /** The function has no effect, so a backtest may call it, and a worker with `runAhead` need not wait for its commit. */
   readOnly?: boolean;
   /** The function never starts twice. A replay that finds it started and unfinished throws `OutcomeUnknown`. */
   once?: boolean;
@@ -97,6 +100,9 @@ export class Step implements Operation {
   readonly options: ToolStepOptions;
   readonly functionText: string;
   #directory: DirectoryAccess | undefined;
+  /** Whether the name must be reserved before the first call inside the function. */
+  #owesReservation = false;
+  #isSlow = false;
 
   constructor(attempt: Attempt, label: string, body: Body, options: ToolStepOptions, source: string) {
     if (options.once !== undefined) checkOnce(attempt, label, options);
@@ -155,19 +161,37 @@ export class Step implements Operation {
 
   async #start(call: Call): Promise<Content | undefined> {
     const attempt = this.#attempt;
-    const { lease } = attempt;
     // The wait for the turn comes first, because a function with `once` counts as started when its name is reserved.
     if (attempt.directory) await this.beginAccess(call);
+    if (this.options.readOnly) return this.#reserveAndCall(call);
+    attempt.effects++;
+    try {
+      return await this.#reserveAndCall(call);
+    } finally {
+      attempt.effects--;
+    }
+  }
+
+  async #reserveAndCall(call: Call): Promise<Content | undefined> {
+    const attempt = this.#attempt;
+    const { lease } = attempt;
     // A function that may have had its effect runs again, so that the agent learns what it must undo.
     const isInDoubt = call.entry && !call.entry.notes.hadNoEffect && !call.isOnce;
     const isCancelled = (): boolean => lease.isCancelling && !call.isCompensating && !isInDoubt;
     const mustBeKnown = attempt.version || lease.job.cancel_grace_seconds || lease.job.recorded || call.notes.timing;
-    if (!isCancelled() && (call.isOnce || (!call.entry && mustBeKnown))) await this.#reserve(call);
+    if (!isCancelled() && (call.isOnce || (!call.entry && mustBeKnown))) {
+      if (this.options.readOnly && attempt.mayRunAhead) this.#owesReservation = true;
+      else await this.#reserve(call);
+    }
+    if (attempt.host.runAhead && !this.options.readOnly) await lease.backlog.committed();
     // A failed or released attempt waits for this function. If it did not start, its outcome would be unknown.
     if (attempt.ending && (!call.isOnce || attempt.ending.kind === "result")) return undefined;
     if (call.branch.hasLost) return void calls.drop(attempt, call);
     if (isCancelled()) return { error: calls.describeError(attempt, new Cancelled()), notes: call.notes };
-    return this.callWithRetries(call);
+    const start = performance.now();
+    const content = await this.callWithRetries(call);
+    this.#isSlow = performance.now() - start > SLOW_MILLISECONDS;
+    return content;
   }
 
   /** Waits until the function may use `ctx.directory`. */
@@ -182,6 +206,7 @@ export class Step implements Operation {
   async #reserve(call: Call): Promise<void> {
     const attempt = this.#attempt;
     const { name, notes, isOnce } = call;
+    this.#owesReservation = false;
     const reservation = { pending: true, once: isOnce ? ("started" as const) : undefined };
     const fields = { ...calls.fieldsOf(call), ...reservation };
     const { stored } = await attempt.lease.write("checkpoint", fields, `the checkpoint "${name}"`);
@@ -214,6 +239,7 @@ export class Step implements Operation {
     call.hasRetryPolicy = attempts > 1;
     for (let tries = 1; ; tries++) {
       const level = attempt.openLevel(call);
+      if (this.#owesReservation) level.deferred.push(() => this.#reserve(call));
       const outcome = await withTrigger(level.latest, () => this.#callOnce(call, level));
       if (!outcome) return undefined;
       if (!("error" in outcome && tries < attempts && isTransient(outcome.error) && (on?.(outcome.error) ?? true))) {
@@ -297,6 +323,12 @@ export class Step implements Operation {
     return name;
   }
 
+  #aheadFor({ error, directory }: Content): Ahead | undefined {
+    const { mayRunAhead, stream } = this.#attempt;
+    const mayGoAhead = mayRunAhead && this.options.readOnly && !error && !directory && stream.isAccepted;
+    return mayGoAhead ? { isSlow: this.#isSlow } : undefined;
+  }
+
   async #store(call: Call, content: Content): Promise<Delivery> {
     const attempt = this.#attempt;
     const { level } = call.branch;
@@ -307,7 +339,7 @@ export class Step implements Operation {
       tool_call_id: callId ? clean(callId, TOOL_BYTES) : undefined,
     };
     if (!content.error || !level.isRetried || call.isOnce) {
-      await calls.store(attempt, call.name, content, fields);
+      await calls.store(attempt, call.name, content, fields, this.#aheadFor(content));
       if (this.#directory) await this.#directory.release(content);
       return calls.stored(attempt, call, this, content);
     }

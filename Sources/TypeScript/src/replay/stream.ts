@@ -59,11 +59,17 @@ export class Stream {
   readonly #waiting = new Set<Part>();
   #backlog = 0;
   #isSending = false;
+  #openRequests = 0;
   #failure?: unknown;
 
   constructor(lease: Lease, fail: (error: unknown) => void) {
     this.#lease = lease;
     this.#fail = fail;
+  }
+
+  /** Whether the cluster has accepted every item and every end of a part. */
+  get isAccepted(): boolean {
+    return this.#openRequests === 0 && this.#waiting.size === 0;
   }
 
   emit(part: Part, value: unknown): void {
@@ -167,6 +173,7 @@ export class Stream {
       const values = new RawJson(`[${items.join(",")}]`);
       return { lease: this.#lease.job.lease, part: part.name, index, values, ...options };
     });
+    this.#openRequests++;
     try {
       const { accepted } = await this.#lease.write("emit", { writes: encoded }, "an emitted item");
       for (const [place, write] of writes.entries()) this.#advance(write.part, write.index + accepted[place]);
@@ -175,6 +182,7 @@ export class Stream {
       this.#waiting.clear();
       this.#fail(error);
     }
+    this.#openRequests--;
   }
 
   #advance(part: Part, index: number): void {

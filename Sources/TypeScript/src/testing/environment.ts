@@ -55,6 +55,7 @@ export class Environment {
       agents: this.#agents,
       errors: all.flatMap((each) => each.errors),
       version: options.version ?? all.find((each) => each.version)?.version,
+      runAhead: all.some((each) => each.runAhead),
       idleSeconds: options.interrupt === "end" ? Infinity : 0,
       isQuiet: true,
       testDirectoryRoot: join(tmpdir(), `amas-test-directories-${process.getuid?.()}`),

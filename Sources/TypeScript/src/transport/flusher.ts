@@ -67,6 +67,11 @@ export class Flusher {
     });
   }
 
+  /** Rejects the writer's queue. The next flush is formed in a later turn of the event loop than a response. */
+  rejectAll(writer: Writer, error: unknown): void {
+    for (const removed of this.#remove(writer, Number.POSITIVE_INFINITY)) removed.reject(error);
+  }
+
   async #flushAll(): Promise<void> {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
@@ -130,8 +135,9 @@ export class Flusher {
 
   /** A checkpoint must not be stored without the items before it. */
   #reject(operation: Operation, error: unknown): void {
-    const count = operation.call === "emit" ? Number.POSITIVE_INFINITY : 1;
-    for (const removed of this.#remove(operation.writer, count)) removed.reject(error);
+    this.#remove(operation.writer, 1);
+    operation.reject(error);
+    if (operation.call === "emit") this.rejectAll(operation.writer, error);
   }
 
   /** The rest of the queue moves behind the others, so that leases take turns. */

@@ -3,6 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { AccessDenied, APIError, Interrupted, NonRetryableError, Unavailable } from "../errors.ts";
 import { type Json, stringify } from "../values/json.ts";
+import { type Ahead, Backlog } from "./backlog.ts";
 import { UPLOAD_HEADERS } from "./file-inputs.ts";
 import { CALL_SECONDS, type Flusher, type Writer } from "./flusher.ts";
 import type { Job } from "./protocol.ts";
@@ -27,10 +28,19 @@ export class Lease implements Writer {
   progress?: { percent: number; message?: string };
   /** Runs the listeners of `signal` as the agent's code, so that their errors are attributed to it. */
   aroundAbort = (abort: () => void): void => abort();
+  /** Ends the attempt when a write of the backlog has failed. */
+  onFailure: (error: unknown) => void = () => {};
+  readonly backlog = new Backlog((error) => {
+    // After a lost response, the completion behind that write may be what has ended the lease, so it is repeated.
+    if (!this.#isStale) this.#flusher.rejectAll(this, error);
+    this.onFailure(error);
+  });
   readonly transport: Transport;
   readonly #flusher: Flusher;
   readonly #controller = new AbortController();
   readonly #claimedAt = performance.now();
+  /** Whether the cluster has responded that the lease has ended. */
+  #isStale = false;
 
   constructor(job: Job, transport: Transport, flusher: Flusher) {
     this.job = job;
@@ -60,31 +70,54 @@ export class Lease implements Writer {
 
   /** The cluster applies writes in the order of these calls. `subject` names the content in errors. */
   async write(call: string, fields: object, subject: string): Promise<Json> {
+    return this.#send(call, this.#encode(call, fields, subject), subject);
+  }
+
+  /** Writes a checkpoint's outcome. With `ahead` it does not wait for the commit, if the backlog has room. */
+  async store(name: string, fields: object, ahead?: Ahead): Promise<void> {
+    const subject = `the checkpoint "${name}"`;
+    const body = this.#encode("checkpoint", fields, subject);
+    const write = this.#send("checkpoint", body, subject).then(({ stored }) => {
+      if (!stored) throw new Error(`${subject} already has other content; the step must replay it`);
+    });
+    const bytes = ahead ? Buffer.byteLength(body) : 0;
+    return ahead && this.backlog.hasRoomFor(bytes) ? this.backlog.add(write, bytes, ahead) : write;
+  }
+
+  #encode(call: string, fields: object, subject: string): string {
     this.signal.throwIfAborted();
+    if (call !== "complete") this.backlog.throwIfFailed();
     const body = stringify(call === "emit" ? fields : { lease: this.job.lease, ...fields }, subject);
     if (body.length > LARGE_BODY && Buffer.byteLength(body) > BODY_BYTES) {
       throw new NonRetryableError(`${subject} has more than 32 MiB of JSON; store it elsewhere and pass a reference`);
     }
+    return body;
+  }
+
+  async #send(call: string, body: string, subject: string): Promise<Json> {
     const response = await this.#flusher.write(this, call, body).catch((error) => this.#throw(error, subject));
     if (response?.cancelling) this.isCancelling = true;
     return response;
   }
 
-  /** Makes a call that needs no order, and repeats it until the cluster responds or the lease ends. */
-  read(call: string, fields: object, options: CallOptions = {}): Promise<Json> {
+  /** Makes a call that follows only the backlog, and repeats it until the cluster responds or the lease ends. */
+  async read(call: string, fields: object, options: CallOptions = {}): Promise<Json> {
+    if (call !== "log") await this.backlog.committed();
     return this.transport
       .call("POST", `/work/${call}`, { ...this.#optionsFor(fields), ...options })
       .catch((error) => this.#throw(error, `the call ${call}`));
   }
 
-  download(call: string, fields: object, subject = `the call ${call}`): Promise<Response> {
+  async download(call: string, fields: object, subject = `the call ${call}`): Promise<Response> {
+    await this.backlog.committed();
     return this.transport
       .stream("POST", `/work/${call}`, this.#optionsFor(fields))
       .catch((error) => this.#throw(error, subject));
   }
 
   /** Like `read`, for a call whose body is bytes. */
-  upload(call: string, body: Uint8Array, subject: string): Promise<Json> {
+  async upload(call: string, body: Uint8Array, subject: string): Promise<Json> {
+    await this.backlog.committed();
     const headers = { ...UPLOAD_HEADERS, "x-amas-lease": this.job.lease };
     return this.transport
       .call("POST", `/work/${call}`, { ...this.#optionsFor({}), body, headers })
@@ -93,6 +126,7 @@ export class Lease implements Writer {
 
   /** Like `upload`, without the bytes in memory. */
   async uploadStream(call: string, source: BodySource, subject: string): Promise<Json> {
+    await this.backlog.committed();
     const headers = { ...UPLOAD_HEADERS, "x-amas-lease": this.job.lease };
     const response = await this.transport
       .stream("POST", `/work/${call}`, { ...this.#optionsFor({}), body: undefined, source, headers })
@@ -122,6 +156,7 @@ export class Lease implements Writer {
     if (REJECTED_STATUSES.includes(error.status)) {
       throw new NonRetryableError(`${subject} was rejected: ${error.message}`);
     }
+    this.#isStale ||= error.code === "stale_lease";
     if (error.code === "stale_lease" || error instanceof AccessDenied) this.end(error.message);
     throw this.signal.reason ?? error;
   }

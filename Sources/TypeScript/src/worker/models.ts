@@ -77,7 +77,11 @@ export class ModelCalls {
       if (job.replay_model_calls || job.recorded) onFailure = this.#label(branch, headers, body);
       if (job.replay_model_calls) identity = await this.#awaitTurn(branch, body);
       const signal = anyOf(request.signal, signalOf(attempt, branch));
-      const response = await attempt.lease.transport.callModel({ method: request.method, path, headers, body, signal });
+      const { backlog, transport } = attempt.lease;
+      backlog.throwIfFailed();
+      const response = await transport.callModel({ method: request.method, path, headers, body, signal });
+      // The request overlaps the commit. Its response waits, so that a lost value wastes no chain of paid calls.
+      await backlog.committed();
       if (!response.ok) onFailure();
       warnOfDroppedTools(attempt, response);
       if (!response.body) return response;

@@ -37,6 +37,7 @@ const ANNOUNCEMENTS: Record<Ending["kind"], string> = {
 export interface RunnerSettings {
   agents: Map<string, Agent>;
   version: string | undefined;
+  runAhead: boolean;
   errors: readonly [string, ErrorClass][];
   logger: Logger | null;
   slots: number;
@@ -197,11 +198,16 @@ export class Runner {
     lease.signal.throwIfAborted();
     attempt.stream.release();
     const lines = await place?.journal.finish();
+    const mustReportBacklog = (): boolean =>
+      Boolean(lease.backlog.failure) && !(ending.kind === "failure" && ending.error === lease.backlog.failure);
     try {
       const usesGateway = Boolean(lease.job.replay_model_calls || place?.models.isInUse);
       const change = ending.kind === "result" && place?.turn ? await place.turn.change(usesGateway) : undefined;
+      if (mustReportBacklog()) throw lease.backlog.failure;
       await lease.write("complete", { ...completionOf(attempt, ending, change), lines }, `the ${ending.kind}`);
     } catch (error) {
+      // Any other ending may depend on the value that was not stored.
+      if (mustReportBacklog()) return this.#report(attempt, { kind: "failure", error: lease.backlog.failure }, place);
       if (ending.kind === "failure" || !(error instanceof NonRetryableError)) throw error;
       return this.#report(attempt, { kind: "failure", error }, place);
     }

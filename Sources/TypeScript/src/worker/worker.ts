@@ -31,6 +31,8 @@ const DAY_SECONDS = 86_400;
 export interface WorkerOptions extends ConnectionOptions {
   /** Names the code; the default is `AMAS_VERSION`. A step stays with the version that first claims it. */
   version?: string;
+  /** Continues after a small `readOnly` checkpoint without waiting for its commit. Effects still wait for it. */
+  runAhead?: boolean;
   /** With "only" it runs nothing else, and so needs no production credentials. */
   backtests?: "only" | "never";
   /** Shown in `amas workers`. */
@@ -78,7 +80,7 @@ export class Worker {
 
   /** It connects only in `run`, so a test can import the agents without credentials. */
   constructor(queue: string, options: WorkerOptions = {}) {
-    const others = ["version", "backtests", "name", "errors", "logger", "url", "token", "tls"];
+    const others = ["version", "runAhead", "backtests", "name", "errors", "logger", "url", "token", "tls"];
     checkOptions("Worker", options, [...others, ...Object.keys(NUMBERS)]);
     const { version = process.env.AMAS_VERSION || undefined, errors = [], logger = standardError } = options;
     if (version !== undefined && !(typeof version === "string" && VERSION.test(version))) {
@@ -90,11 +92,20 @@ export class Worker {
     if (![undefined, "only", "never"].includes(options.backtests)) {
       throw new RangeError(`backtests is "${options.backtests}"; it must be "only" or "never"`);
     }
+    const { runAhead = false } = options;
+    if (typeof runAhead !== "boolean") throw new TypeError(`runAhead is "${runAhead}"; it must be true or false`);
     this.#backtests = options.backtests;
     this.queue = queue;
     this.name = options.name ?? `${hostname().slice(0, 64)}-${process.pid}-${randomUUID().slice(0, 4)}`;
     this.version = version;
-    this.settings = { agents: new Map(), version, errors: namedClasses(errors), logger, ...numbersOf(options) };
+    this.settings = {
+      agents: new Map(),
+      version,
+      runAhead,
+      errors: namedClasses(errors),
+      logger,
+      ...numbersOf(options),
+    };
     this.#connection = options;
   }
 

@@ -9,8 +9,8 @@ export class Declined extends Error {
 export const retry = { attempts: 4, backoffSeconds: 0 };
 
 /** Submits a task to an agent that has the child type `echo`. */
-export async function start(agent, options = {}, definition = {}) {
-  const worker = new Worker("test", { logger: null, errors: [Declined] });
+export async function start(agent, { runAhead, ...options } = {}, definition = {}) {
+  const worker = new Worker("test", { logger: null, runAhead, errors: [Declined] });
   worker.agent("agent", agent, definition).agent("echo", (ctx) => ctx.parameters);
   const env = new Environment(worker, options);
   return { env, run: await env.submit("agent") };
@@ -28,6 +28,20 @@ export async function assertFails(agent, pattern) {
 export async function crash(ctx) {
   const body = JSON.stringify({ lease: ctx.apiKey, release: true });
   await ctx.place.attempt.lease.transport.call("POST", "/work/complete", { body }).catch(() => {});
+}
+
+/** Puts `handle(route, request, send)` in front of the environment's cluster. Only the first call has an effect. */
+export function intercept(ctx, handle) {
+  const { transport } = ctx.place.attempt.lease;
+  if (Object.hasOwn(transport, "call")) return;
+  const call = transport.call.bind(transport);
+  transport.call = async (method, path, options) => {
+    const isJson = typeof options.body === "string";
+    const request = isJson ? JSON.parse(options.body) : { content: Buffer.from(options.body).toString() };
+    const send = (other, route = path.slice("/work/".length)) =>
+      call(method, `/work/${route}`, other ? { body: JSON.stringify(other) } : options);
+    return handle(path.slice("/work/".length), request, send);
+  };
 }
 
 /** Returns a function that chooses an element, the same ones for the same seed. */
