@@ -1,0 +1,151 @@
+"""The handle with which a test drives a conversation."""
+
+import copy
+import json
+from collections.abc import Iterable, Mapping
+from typing import Any, get_args
+
+from .._client.conversations import replacement
+from .._client.customers import customer_field
+from .._transport.new_files import Attachment
+from .._values.encoding import encode
+from .._values.files import restore_files
+from .._values.moved_items import original_item
+from .._values.stored_state import agents_part
+from ..client import IfBusy
+from ..errors import APIError
+from ._cluster import MemoryCluster
+from ._conversation import MemoryConversation, conflict
+from ._directories import files_of
+from ._erasure import delete_conversation
+from ._run import Driver, Run
+from ._task import MemoryTask
+
+
+class Conversation:
+    """One conversation of an `Environment`, with the methods of `amas.Conversation`."""
+
+    def __init__(self, environment: Driver, agent: str, key: str, customer: str | None = None) -> None:
+        self.agent: str = agent
+        self.key: str = key
+        self._label: dict[str, str] = customer_field(customer)
+        self._environment: Driver = environment
+        self._cluster: MemoryCluster = environment._cluster
+
+    def send(
+        self,
+        value: object,
+        *,
+        files: Iterable[Attachment] | None = None,
+        if_busy: IfBusy = "queue",
+        context: object = None,
+        user: str = "test",
+        **fields: Any,
+    ) -> Run:
+        """`user` becomes `ctx.sender`. `files` are as for `amas.Client.submit`."""
+        if if_busy not in get_args(IfBusy):
+            raise ValueError(f"if_busy is {if_busy!r}; it must be one of {get_args(IfBusy)}")
+        with self._cluster.changed:
+            stored = self._stored()
+            for task in stored.turns if (key := fields.get("idempotency_key")) else ():
+                if task.fields.get("idempotency_key") == key:
+                    return Run(self._environment, task)
+            running = stored.current
+            if running and if_busy == "reject":
+                raise APIError(409, {"type": "conflict", "detail": "the conversation has an unfinished turn"})
+            label = self._label | customer_field(fields.pop("customer", None))
+            fields = {**label, **fields, "files": files, "context": context}
+            task = self._cluster.add_turn(self.agent, self.key, user, value, fields)
+            if if_busy == "steer":
+                stored.offer(task)
+            if running and if_busy == "interrupt":
+                self._cluster.cancel(running)
+        self._environment._settle()
+        return Run(self._environment, task)
+
+    def ask(self, value: object, **options: Any) -> Any:
+        run = self.send(value, **options)
+        result = run.result()
+        return Run(self._environment, self._turn(run.taken_by)).result() if run.taken_by else result
+
+    def retry(self, task_id: str | None = None) -> Run:
+        """Starts a new turn with the message of a failed or cancelled one, by default the newest."""
+        with self._cluster.changed:
+            stored = self._existing()
+            task = self._cluster.retry_turn(stored, self._turn(task_id) if task_id else list(stored.turns)[-1])
+        self._environment._settle()
+        return Run(self._environment, task)
+
+    def get(self) -> dict[str, Any] | None:
+        """Its `agent`, `key`, `customer`, `status`, `revision` and `state`. None if it does not exist."""
+        with self._cluster.changed:
+            return self._document(stored) if (stored := self._stored()).turns else None
+
+    def set(
+        self, revision: str, *, state: Mapping[str, object] | None = None, history: Iterable[object] | None = None
+    ) -> dict[str, Any]:
+        """Replaces the state, the history or both between two turns. `revision` is that of `get`."""
+        change = json.loads(encode(replacement(state, history)))
+        with self._cluster.changed:
+            stored = self._existing()
+            if stored.current or revision != stored.revision:
+                raise conflict("a turn is unfinished" if stored.current else "the revision is not the current one")
+            stored.commit(change | {"replace": "history" in change, "append": change.get("history", [])})
+            return self._document(stored)
+
+    def state(self) -> dict[str, Any]:
+        return dict(restore_files(copy.deepcopy(agents_part(self._stored().state or {})), self._cluster.files))
+
+    def history(self, last: int | None = None) -> list[Any]:
+        items = self._stored().history
+        newest = copy.deepcopy(items if last is None else items[max(0, len(items) - last) :])
+        return [original_item(item, self._cluster.files) for item in newest]
+
+    def directory(self) -> dict[str, bytes]:
+        """The files of `ctx.directory` after the last completed turn, as in `Run.directory`."""
+        with self._cluster.changed:
+            return files_of(self._cluster.files, self._stored().id, self._stored().directory)
+
+    def turns(self, limit: int = 100) -> list[dict[str, Any]]:
+        with self._cluster.changed:
+            turns = [
+                {
+                    "number": number,
+                    "task_id": task.id,
+                    "status": task.status if task.finished_sequence else None,
+                    "taken_by": task.taker and task.taker.id,
+                    "retries": task.retries,
+                    "files": [],
+                    "context": None,
+                    **turn,
+                }
+                for number, (task, turn) in enumerate(self._stored().turns.items(), 1)
+            ]
+        return list(restore_files(copy.deepcopy(turns[::-1][:limit]), self._cluster.files))
+
+    def delete(self) -> None:
+        with self._cluster.changed:
+            delete_conversation(self._cluster, self.agent, self.key)
+        self._environment._settle()
+
+    def _document(self, stored: MemoryConversation) -> dict[str, Any]:
+        if stored.current:
+            status = "waiting_approval" if Run(self._environment, stored.current).approvals else "running"
+        else:
+            status = "failed" if stored.ends_with_failure else "idle"
+        name = {"agent": self.agent, "key": self.key, "customer": stored.customer}
+        return {**name, "status": status, "revision": stored.revision, "state": self.state()}
+
+    def _existing(self) -> MemoryConversation:
+        if not self._stored().turns:
+            raise APIError(404, {"type": "not_found", "detail": "conversation not found"})
+        return self._stored()
+
+    def _turn(self, task_id: str) -> MemoryTask:
+        for task in list(self._stored().turns):
+            if task.id == task_id:
+                return task
+        raise APIError(404, {"type": "not_found", "detail": f"the conversation has no turn {task_id}"})
+
+    def _stored(self) -> MemoryConversation:
+        return self._cluster.conversations.get((self.agent, self.key)) or MemoryConversation(self.key)
