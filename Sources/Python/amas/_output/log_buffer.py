@@ -33,7 +33,8 @@ class LogBuffer:
 
     @property
     def is_empty(self) -> bool:
-        return not self._lines and not self._batch
+        with self._lease.lock:
+            return not self._lines and not self._batch
 
     def add(self, record: logging.LogRecord, checkpoint: str | None, is_divergence: bool = False) -> None:
         if self._lease.ended.is_set() or self._lease.is_dry or os.getpid() != self._lease.pid:
@@ -61,34 +62,37 @@ class LogBuffer:
     def send(self, seconds: float, keeps_last: bool = False) -> list[dict[str, Any]]:
         """Sends batches for at most about this long. With `keeps_last`, it returns the last batch unsent."""
         deadline = time.monotonic() + seconds
-        while batch := self._next_batch(keeps_last):
-            if (keeps_last and not self._lines) or time.monotonic() > deadline:
+        while True:
+            with self._lease.lock:
+                batch = self._next_batch(keeps_last)
+                is_last = not self._lines
+            if not batch or (keeps_last and is_last) or time.monotonic() > deadline:
                 return batch
             if not self._lease.offer("log", {"lines": batch}):
                 return batch
             with self._lease.lock:
                 if self._batch is batch:
                     self._batch = []
-        return []
 
     def _next_batch(self, is_final: bool) -> list[dict[str, Any]]:
-        with self._lease.lock:
-            if self._batch:
-                return self._batch
-            # The last numbers are saved for the end of the attempt.
-            limit = MOST_LINES if is_final else MOST_LINES - BUFFER_LINES
-            size = 0
-            while self._lines and self._numbered < limit and len(self._batch) < BATCH_LINES and size < BATCH_CHARACTERS:
-                line = self._lines.popleft()
-                size += _size(line)
-                self._numbered += 1
-                line["number"] = self._numbered
-                if self._dropped:
-                    line["dropped"] = self._dropped
-                    self._dropped = 0
-                self._batch.append(line)
-            self._characters -= size
+        """The caller holds the lock. A final batch also has the lines that another thread is still sending."""
+        if self._batch and not is_final:
             return self._batch
+        batch = self._batch = list(self._batch)
+        # The last numbers are saved for the end of the attempt.
+        limit = MOST_LINES if is_final else MOST_LINES - BUFFER_LINES
+        size = sum(map(_size, batch))
+        while self._lines and self._numbered < limit and len(batch) < BATCH_LINES and size < BATCH_CHARACTERS:
+            line = self._lines.popleft()
+            size += _size(line)
+            self._characters -= _size(line)
+            self._numbered += 1
+            line["number"] = self._numbered
+            if self._dropped:
+                line["dropped"] = self._dropped
+                self._dropped = 0
+            batch.append(line)
+        return batch
 
 
 def _size(line: dict[str, Any]) -> int:
