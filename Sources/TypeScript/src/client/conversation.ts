@@ -3,6 +3,7 @@ import type { FileInput } from "../transport/file-inputs.ts";
 import { withFiles } from "../values/file.ts";
 import { restoreItems } from "../values/history-items.ts";
 import type { Json } from "../values/json.ts";
+import { agentsPart } from "../values/stored-state.ts";
 import type { Task, TaskFields } from "../values/task.ts";
 import { bodyOf, type Connection, type Destination, once, type WaitOptions, withTimeForCopies } from "./connection.ts";
 import { checkCustomer, type Owner } from "./customers.ts";
@@ -134,7 +135,7 @@ export class Conversation {
 
   /** The JSON of the state after the last completed turn. It is empty if the conversation does not exist. */
   async state(): Promise<Json> {
-    return withFiles((await this.#request("GET", ""))?.state ?? {}, this.#connection.files);
+    return withFiles(agentsPart((await this.#request("GET", ""))?.state), this.#connection.files);
   }
 
   /**

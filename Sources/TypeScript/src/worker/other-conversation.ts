@@ -9,6 +9,7 @@ import type { Operation } from "../replay/operation.ts";
 import { RECORDED_AS, Step, type ToolStepOptions } from "../replay/steps.ts";
 import type { Branch } from "../replay/tree.ts";
 import type { Json } from "../values/json.ts";
+import { agentsPart } from "../values/stored-state.ts";
 import type { Task } from "../values/task.ts";
 import { digest, digestOfValue } from "../values/text.ts";
 import { fromTyped } from "../values/typed.ts";
@@ -114,7 +115,7 @@ export class OtherConversation {
       throw error;
     }
     const { state } = await attempt.lease.read("conversation_state", this.#target);
-    return fromTyped(state ?? {}, attempt.files);
+    return fromTyped(agentsPart(state), attempt.files);
   }
 
   #perform<Value>(describe: () => Operation): Promise<Value> {
