@@ -17,7 +17,7 @@ from typing import Any, Literal, TypeVar, overload
 from ._backtests.backtest import stop_if_overdue
 from ._checkpoints.directory.options import Directory
 from ._checkpoints.slots import MOST_LEASES, Slots
-from ._digests.program import program_digest
+from ._digests.program import program_definitions, program_digest
 from ._replay.current import Inside
 from ._transport.endpoints import Transport, log, within
 from ._transport.flushes import Flusher
@@ -186,6 +186,9 @@ class Worker:
         transport = self._connect()
         # Later, it would depend on what the first tasks have imported, and on files that were edited meanwhile.
         program_digest()
+        if any(definition.get("record_days") for definition in self._definitions):
+            # Otherwise the first effect would parse the program, perhaps on the event loop.
+            program_definitions()
         track_branches()
         capture_logging()
         claims, flusher = self._create_claims(transport)

@@ -7,7 +7,6 @@ import json
 import os
 import socket
 import subprocess
-import sys
 import time
 
 import agents
@@ -63,65 +62,6 @@ def test_the_digest_of_an_effect_covers_what_it_calls(wrap):
     digests = [code_digest(wrap(compiled(source))) for source in sources]
     assert len(set(digests)) == len(sources)
     assert code_digest(wrap(compiled("\n# A comment." + PAY))) == digests[0]
-
-
-SHOP = {
-    "settings.py": """
-sender = "shop@example.org"
-class Mailer:
-    retries = 1
-    def __init__(self, sender, footer=""): self.sender, self.sent = sender, 0
-    def send(self, text): self.sent += 1
-mailer = Mailer(sender)
-mailer.footer = "Regards"
-""",
-    "main.py": """
-import os, sys, payments, settings
-from settings import Mailer, mailer as shared
-from amas._digests.program import code_digest
-prompt = "Be kind."
-rates = {"EUR": 1}
-rates.update(USD=2)
-key = os.environ["KEY"]
-def mail(text): shared.send(text)
-def mail_by_module(text): settings.mailer.send(text)
-def pay(cents): payments.charge(key, cents * rates["USD"])
-def main():
-    own = Mailer("help@example.org")
-    for _ in os.environ["KEY"]: shared.send("")
-    print(*map(code_digest, [mail, mail_by_module, shared.send, lambda: own.send(""), pay]))
-main()
-""",
-    "site-packages/payments.py": "def charge(key, cents): pass",
-    "site-packages/payments-1.dist-info/METADATA": "Name: payments\nVersion: 1.0\n",
-    "site-packages/payments-1.dist-info/top_level.txt": "payments",
-}
-MAILS = [0, 1, 2, 3]
-
-
-@pytest.mark.parametrize(
-    ("old", "new", "changed"),
-    [
-        ("Be kind", "Be brief", []),
-        ("shop@", "sales@", MAILS),
-        ("Regards", "Bye", [0, 1, 2]),
-        ("retries = 1", "retries = 2", MAILS),
-        ("help@", "care@", MAILS),
-        ("USD=2", "USD=3", [4]),
-        ("Version: 1.0", "Version: 1.1", [4]),
-    ],
-)
-def test_the_digest_of_an_effect_covers_globals_objects_and_packages_but_no_credential(tmp_path, old, new, changed):
-    def digests(key, edit):
-        for name, text in SHOP.items():
-            (tmp_path / key / name).parent.mkdir(parents=True, exist_ok=True)
-            (tmp_path / key / name).write_text(edit(text))
-        paths = os.pathsep.join([str(tmp_path / key / "site-packages"), os.path.dirname(amas.__path__[0])])
-        variables = {"KEY": key, "PYTHONPATH": paths}
-        return subprocess.check_output([sys.executable, "-B", tmp_path / key / "main.py"], env=variables).split()
-
-    pairs = zip(digests("production", str), digests("test", lambda text: text.replace(old, new)), strict=True)
-    assert [index for index, (before, after) in enumerate(pairs) if before != after] == changed
 
 
 def test_a_pydantic_run_notices_its_tool_and_its_handler(recorded):

@@ -88,7 +88,7 @@ class Backtest(Steps):
             }
         if has_returned and self._rewritten and not hidden:
             findings["message"] = (
-                f'"{self._rewritten[0][1]}" has other code, and has not run because it is not read-only'
+                f'"{self._rewritten[0][1]}" has other code or setup, and has not run because it is not read-only'
             )
         if self._attempt.lease.supports_verdicts:
             findings |= {"changed": self._changed[:MOST_REPORTED], "varied": self._varied[:MOST_REPORTED]}

@@ -1,115 +1,206 @@
-"""Finds the statements that give the user's global variables and objects their values.
+"""Decides which of the program's source code may influence an effect.
 
-The values themselves cannot be compared between two workers: they change while a worker runs, and hold credentials that
-a worker for backtests lacks.
+Everything counts, except the code that registers agents and the definitions whose names nothing else that counts uses.
+Names are compared without their scopes. That includes too much rather than too little, which only makes a run `hidden`.
 """
 
 import ast
 import contextlib
 import functools
+import hashlib
 import importlib.metadata
-import importlib.util
-import linecache
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-Namespace = dict[str, Any]
-_DEFINITIONS: tuple[type, ...] = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
+_FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+_IMPORTS = (ast.Import, ast.ImportFrom)
 
 
-class Statement(NamedTuple):
+class Unit(NamedTuple):
+    """A statement at the top level of a module, or one name of an import."""
+
     text: str
-    # The variables and attributes that it reads.
-    names: tuple[str, ...]
+    names: frozenset[str] = frozenset()
+    modules: frozenset[str] = frozenset()
 
 
-class ModuleSource:
-    """An index of a module's source code. It is empty if the file cannot be read."""
+class Definitions:
+    def __init__(self, trees: Iterable[ast.Module]) -> None:
+        remover = _WithoutAgents()
+        statements = [statement for tree in trees for statement in remover.visit(tree).body]
+        nodes = [node for statement in statements for node in ast.walk(statement)]
+        self._own: set[str] = {node.name for node in nodes if isinstance(node, (*_FUNCTIONS, ast.ClassDef))}
+        self._modules: set[str] = {name for node in nodes if isinstance(node, ast.Import) for name in _imported(node)}
+        self._by_name: defaultdict[str, set[Unit]] = defaultdict(set)
+        # What runs when the program starts, and may set up anything.
+        self._setup: set[Unit] = set()
+        for statement in statements:
+            self._add(statement)
+        named = [node for node in nodes if isinstance(node, _FUNCTIONS) and node.name in remover.agent_names]
+        for agent in [*remover.agents, *named]:
+            self._add_calls_of(agent)
+        self._digests: dict[frozenset[str], str] = {}
 
-    def __init__(self, path: str) -> None:
-        # By the global variable that they assign or change.
-        self.statements: defaultdict[str, list[Statement]] = defaultdict(list)
-        # The module and the original name of each variable that is imported with `from`.
-        self.imports: dict[str, tuple[str, str]] = {}
-        # The calls anywhere in the module, by the name of what they call.
-        self.calls: defaultdict[str, list[Statement]] = defaultdict(list)
-        try:
-            tree = ast.parse("".join(linecache.getlines(path)))
-        except (SyntaxError, ValueError):
+    def digest(self, names: frozenset[str]) -> str:
+        """For code that uses these variables, attributes and modules."""
+        if names not in self._digests:
+            reached = self._setup | {Unit("", names, frozenset(names - self._by_name.keys()))}
+            waiting = list(reached)
+            while waiting:
+                new = {unit for name in waiting.pop().names for unit in self._by_name.get(name, ())} - reached
+                reached |= new
+                waiting += new
+            versions = {package_version(module) for unit in reached for module in unit.modules}
+            text = "\n".join(sorted(versions | {unit.text for unit in reached}))
+            self._digests[names] = hashlib.sha256(text.encode(errors="replace")).hexdigest()
+        return self._digests[names]
+
+    def _add(self, statement: ast.stmt) -> None:
+        if isinstance(statement, _IMPORTS):
+            # Each name is a unit, so that a longer list changes no digest.
+            for alias, module in zip(statement.names, _modules_of(statement), strict=True):
+                unit = Unit(f"{module} {alias.name} {alias.asname}", frozenset([alias.name]), frozenset([module]))
+                name = alias.asname or alias.name.partition(".")[0]
+                (self._setup if name == "*" else self._by_name[name]).add(unit)
             return
-        for node in ast.walk(tree):
-            if isinstance(node, ast.Call) and isinstance(node.func, ast.Name | ast.Attribute):
-                name = node.func.id if isinstance(node.func, ast.Name) else node.func.attr
-                if name[0].isupper() or name[0] == "_":
-                    self.calls[name].append(_statement(node))
-            elif isinstance(node, ast.ImportFrom):
-                module = "." * node.level + (node.module or "")
-                self.imports.update((alias.asname or alias.name, (module, alias.name)) for alias in node.names)
-            elif isinstance(node, ast.ClassDef):
-                self.statements[node.name] += [
-                    _statement(each) for each in node.body if isinstance(each, ast.Assign | ast.AnnAssign)
-                ]
-        self._add_block(tree.body)
+        nodes = list(ast.walk(statement))
+        modules = frozenset(module for node in nodes if isinstance(node, _IMPORTS) for module in _modules_of(node))
+        unit = Unit(ast.unparse(statement), frozenset([*_names_in(nodes), getattr(statement, "name", "")]), modules)
+        if (subjects := self._subjects(statement, nodes)) is None:
+            self._setup.add(unit)
+        for name in subjects or ():
+            self._by_name[name].add(unit)
 
-    def _add_block(self, body: list[ast.stmt]) -> None:
-        for node in body:
-            if isinstance(node, ast.If) and "__main__" in ast.dump(node.test):
-                self._add_block(node.body)
-            elif not isinstance(node, _DEFINITIONS):
-                for name in set(_changed_by(node)):
-                    self.statements[name].append(_statement(node))
+    def _add_calls_of(self, agent: ast.FunctionDef | ast.AsyncFunctionDef) -> None:
+        """An agent may build a client for its effects, whose state is not compared as an argument."""
+        context = {each.arg for each in agent.args.args[:1]}
+        for call in (node for node in ast.walk(agent) if isinstance(node, ast.Call)):
+            names = frozenset(_names_in(list(ast.walk(call))))
+            for name in _chain(call.func)[-2:] if context.isdisjoint(names) else ():
+                if name in self._own or name[0].isupper():
+                    self._by_name[name].add(Unit(ast.unparse(call), names))
 
-
-module_source = functools.lru_cache(maxsize=1_024)(ModuleSource)
-
-
-def import_origin(namespace: Namespace, name: str) -> tuple[str, str] | None:
-    """The module from which a variable was imported, and its name there."""
-    if not (origin := module_source(namespace.get("__file__") or "").imports.get(name)):
+    def _subjects(self, statement: ast.stmt, nodes: list[ast.AST]) -> set[str] | None:
+        """The names whose meaning the statement can change. None if it may be any."""
+        if isinstance(statement, (*_FUNCTIONS, ast.ClassDef)):
+            decorators = [
+                _chain(each.func if isinstance(each, ast.Call) else each) for each in statement.decorator_list
+            ]
+            if any(self._own.intersection(chain[-1:]) for chain in decorators):
+                return None
+            registries = {chain[0] for chain in decorators if len(chain) > 1}
+            return {statement.name, *registries, *_members(statement), *_assigned_in(nodes)}
+        if any(self._own.intersection(_chain(node.func)[-1:]) for node in nodes if isinstance(node, ast.Call)):
+            return None
+        if isinstance(statement, ast.Assign | ast.AnnAssign):
+            stored = [node for node in nodes if isinstance(getattr(node, "ctx", None), ast.Store)]
+            variables = [node.id for node in stored if isinstance(node, ast.Name)]
+            return set(variables) if len(variables) == len(stored) else None
+        if isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Call):
+            # Such as `graph.add_node(…)`, but not `asyncio.run(…)`.
+            *owners, _ = _chain(statement.value.func) or [""]
+            return set(owners) if owners and owners[0] not in self._modules else None
         return None
-    try:
-        return importlib.util.resolve_name(origin[0], namespace.get("__package__")), origin[1]
-    except ImportError:
+
+
+class _WithoutAgents(ast.NodeTransformer):
+    """Removes what a backtest runs or may rightly change: the agents and the worker's options. Also docstrings."""
+
+    def __init__(self) -> None:
+        self.agents: list[ast.FunctionDef | ast.AsyncFunctionDef] = []
+        # Those that are registered without a decorator.
+        self.agent_names: set[str] = set()
+
+    def visit_FunctionDef(self, node: ast.FunctionDef | ast.AsyncFunctionDef) -> ast.AST | None:
+        if not any(map(_is_registration, node.decorator_list)):
+            return self.generic_visit(node)
+        self.agents.append(node)
         return None
 
+    def visit_AsyncFunctionDef(self, node: ast.AsyncFunctionDef) -> ast.AST | None:
+        return self.visit_FunctionDef(node)
 
-@functools.lru_cache(maxsize=1_024)
+    def visit_Expr(self, node: ast.Expr) -> ast.AST | None:
+        return None if isinstance(node.value, ast.Constant) else self.generic_visit(node)
+
+    def visit_Call(self, node: ast.Call) -> ast.AST:
+        if _chain(node.func)[-1:] == ["Worker"]:
+            return ast.Constant("worker")
+        if _is_registration(node):
+            self.agent_names.update(each.id for each in node.args if isinstance(each, ast.Name))
+            # A call may build the agent from objects that its effects use.
+            node.args = [each for each in node.args if isinstance(each, ast.Call)]
+            node.keywords = []
+        return self.generic_visit(node)
+
+
+def _is_registration(node: ast.expr) -> bool:
+    while isinstance(node, ast.Call):
+        node = node.func
+    return isinstance(node, ast.Attribute) and node.attr == "agent"
+
+
+def _chain(node: ast.AST) -> list[str]:
+    """`["a", "b", "c"]` for `a.b[0].c`."""
+    if isinstance(node, ast.Attribute):
+        return [*_chain(node.value), node.attr]
+    if isinstance(node, ast.Subscript):
+        return _chain(node.value)
+    return [node.id] if isinstance(node, ast.Name) else []
+
+
+def _names_in(nodes: list[ast.AST]) -> Iterator[str]:
+    for node in nodes:
+        if isinstance(node, ast.Name | ast.Attribute):
+            yield _chain(node)[-1]
+        elif isinstance(node, ast.alias):
+            yield node.name
+
+
+def _members(definition: ast.stmt) -> list[str]:
+    """An effect can call a method of an object whose class it never names."""
+    body = definition.body if isinstance(definition, ast.ClassDef) else []
+    return [node.name for node in body if isinstance(node, _FUNCTIONS) and not node.name.startswith("__")]
+
+
+def _assigned_in(nodes: list[ast.AST]) -> Iterator[str]:
+    """The global variables and objects that a function may change."""
+    local = {node.arg for node in nodes if isinstance(node, ast.arg)}
+    local |= {node.id for node in nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)}
+    for node in nodes:
+        if isinstance(node, ast.Global):
+            yield from node.names
+        elif isinstance(node, ast.Attribute | ast.Subscript) and isinstance(node.ctx, ast.Store):
+            yield from _chain(node) if local.isdisjoint(_chain(node)[:1]) else ()
+
+
+def _imported(node: ast.Import) -> list[str]:
+    return [alias.asname or alias.name.partition(".")[0] for alias in node.names]
+
+
+def _modules_of(node: ast.Import | ast.ImportFrom) -> list[str]:
+    """One for each name."""
+    return [
+        alias.name if isinstance(node, ast.Import) else "." * node.level + (node.module or "") for alias in node.names
+    ]
+
+
+@functools.lru_cache(maxsize=4_096)
 def package_version(module: str) -> str:
-    """Empty for the standard library, and for this package, whose upgrade changes no effect."""
+    """Empty for what is not installed, and for this package, whose upgrade changes no effect."""
     package = module.partition(".")[0]
-    if package == "amas" or package in sys.stdlib_module_names:
+    if package in ("", "amas") or package in sys.stdlib_module_names:
         return ""
-    # Most packages have the name of their distribution, which saves reading the file lists of all others.
-    with contextlib.suppress(importlib.metadata.PackageNotFoundError):
-        return f"{package} {importlib.metadata.version(package)}"
-    return " ".join(sorted(f"{name} {importlib.metadata.version(name)}" for name in _distributions().get(package, ())))
+    versions = []
+    for name in sorted(_distributions().get(package, [package])):
+        with contextlib.suppress(importlib.metadata.PackageNotFoundError):
+            distribution = importlib.metadata.distribution(name)
+            # The program's own distribution has a new version in each release.
+            if distribution.read_text("direct_url.json") is None:
+                versions.append(f"{name} {distribution.version}")
+    return " ".join(versions)
 
 
 _distributions = functools.cache(importlib.metadata.packages_distributions)
-
-
-def _statement(node: ast.AST) -> Statement:
-    read = (each for each in ast.walk(node) if isinstance(getattr(each, "ctx", None), ast.Load))
-    return Statement(ast.unparse(node), tuple(_names_of(read)))
-
-
-def _names_of(nodes: Iterable[ast.AST]) -> Iterator[str]:
-    for node in nodes:
-        if isinstance(node, ast.Name | ast.Attribute):
-            yield node.id if isinstance(node, ast.Name) else node.attr
-
-
-def _changed_by(statement: ast.stmt) -> Iterator[str]:
-    """`mailer` for `mailer = …`, `mailer.sender = …` and `mailer.use(…)`."""
-    for node in ast.walk(statement):
-        subject: ast.AST | None = None
-        if isinstance(getattr(node, "ctx", None), ast.Store | ast.Del):
-            subject = node
-        elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
-            subject = node.value.func
-        while isinstance(subject, ast.Attribute | ast.Subscript):
-            subject = subject.value
-        if isinstance(subject, ast.Name):
-            yield subject.id

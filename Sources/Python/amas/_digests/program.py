@@ -1,7 +1,9 @@
 """Digests of the user's own code, with which a backtest notices that it has changed."""
 
+import ast
 import datetime
 import decimal
+import dis
 import enum
 import functools
 import hashlib
@@ -11,11 +13,11 @@ import sys
 import sysconfig
 import types
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
-from .definitions import Namespace, Statement, import_origin, module_source, package_version
+from .definitions import Definitions
 
 # How far a framework's object, such as a tool, may be from the user's function.
 LIBRARY_DEPTH: int = 4
@@ -29,124 +31,102 @@ _LIBRARY_ROOTS: tuple[str, ...] = (sysconfig.get_path("stdlib"), str(Path(__file
 
 
 @functools.cache
-def _own_namespaces() -> list[Namespace]:
-    """Those of the modules that are loaded at the first call, apart from installed packages."""
-    namespaces = [getattr(module, "__dict__", {}) for module in list(sys.modules.values())]
-    return [each for each in namespaces if isinstance(each.get("__file__"), str) and _is_own(each["__file__"])]
+def _loaded_sources() -> dict[str, bytes]:
+    """The files of the modules that are loaded at the first call, apart from installed packages."""
+    paths = {getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())}
+    return {path: _content_of(Path(path)) for path in paths if isinstance(path, str) and _is_own(path)}
+
+
+def _content_of(path: Path) -> bytes:
+    try:
+        return path.read_bytes()
+    except OSError:
+        return path.name.encode()
 
 
 @functools.cache
 def program_digest() -> str:
     """Covers the user's source files, and the names and versions of the installed packages."""
-    digests = {path.name for directory in sys.path for path in Path(directory).glob("*.dist-info")}
-    digests = {name for name in digests if not name.startswith("amas-")}
-    for path in {namespace["__file__"] for namespace in _own_namespaces()}:
+    packages = {path.name for directory in sys.path for path in Path(directory).glob("*.dist-info")}
+    sources = sorted(_hash([content]) for content in _loaded_sources().values())
+    return _hash([sources, sorted(name for name in packages if not name.startswith("amas"))])
+
+
+@functools.cache
+def program_definitions() -> Definitions:
+    """Includes the modules that a function imports only when it runs."""
+    sources = {Path(path).absolute(): content for path, content in _loaded_sources().items()}
+    waiting, trees = list(sources), []
+    while waiting:
+        path = waiting.pop()
         try:
-            digests.add(_hash([Path(path).read_bytes()]))
-        except OSError:
-            digests.add(os.path.basename(path))
-    return _hash(sorted(digests))
+            trees.append(ast.parse(sources[path]))
+        except (SyntaxError, ValueError):
+            # Such as a compiled extension.
+            trees.append(ast.parse(f"print({_hash([sources[path]])!r})"))
+        for imported in set(_imported_files(trees[-1], path)) - sources.keys():
+            sources[imported] = _content_of(imported)
+            waiting.append(imported)
+    return Definitions(trees)
+
+
+def _imported_files(tree: ast.Module, importer: Path) -> Iterator[Path]:
+    roots = [root for root in map(Path, map(os.path.abspath, sys.path)) if _is_own(str(root / "module.py"))]
+    for node in ast.walk(tree):
+        if not isinstance(node, ast.Import | ast.ImportFrom):
+            continue
+        level, package = (node.level, node.module or "") if isinstance(node, ast.ImportFrom) else (0, "")
+        for root, alias in itertools.product(importer.parents[level - 1 : level] if level else roots, node.names):
+            parts = [part for part in f"{package}.{alias.name}".split(".") if part]
+            for stem in (root.joinpath(*parts[: count + 1]) for count in range(len(parts))):
+                files = stem.with_suffix(".py"), stem / "__init__.py"
+                yield from (file for file in files if file.is_file() and _is_own(str(file)))
 
 
 def code_digest(start: object) -> str:
-    """Covers the user's functions and classes that an object leads to, with their constants, defaults and closures.
+    """Covers the user's functions and classes that an object leads to, and the source code that may influence them.
 
-    It also covers the statements that set up the global variables and objects which they use, and the versions of the
-    packages which they name.
+    It has the source code of global variables and objects instead of their values. Those change while a worker runs,
+    and include credentials that a worker for backtests lacks.
     """
-    return _CodeSearch().digest(start)
-
-
-class _CodeSearch:
-    def __init__(self) -> None:
-        self._words: set[str] = set()
-        self._seen: dict[int, object] = {}
-        self._seen_variables: set[tuple[int, str]] = set()
-        # Each object with its distance from the user's code.
-        self._queue: deque[tuple[object, int]] = deque()
-
-    def digest(self, start: object) -> str:
-        self._queue.append((start, 0))
-        while self._queue and len(self._seen) < MOST_OBJECTS:
-            value, depth = self._queue.popleft()
-            if type(value) in _SCALARS or id(value) in self._seen:
-                continue
-            self._seen[id(value)] = value
-            if isinstance(value, types.FunctionType) and _is_own(value.__code__.co_filename):
-                self._add_function(value)
-                continue
-            if isinstance(value, types.MethodType) and depth == 0:
-                self._add_object(value.__self__)
-            methods = _own_methods(value if isinstance(value, type) else type(value))
-            self._queue.extend((method, 0) for method in methods)
-            if methods:
-                self._add_object(value)
-            if depth < LIBRARY_DEPTH:
-                self._queue.extend((each, depth + 1) for each in _wrapped_by(value))
-        if len(self._seen) == MOST_OBJECTS:
-            # The rest may be any part of the program.
-            self._words.add(program_digest())
-        return _hash(sorted(self._words)) if self._words else ""
-
-    def _add_function(self, function: types.FunctionType) -> None:
-        text, names = _read(function.__code__)
-        used = dict(_globals_of(function, names))
-        captured = list(_captured(function))
-        constants = {name: each for name, each in used.items() if name.rpartition(".")[2].isupper()}
-        immutable = [each for each in captured if type(each) in (*_SCALARS, tuple, frozenset)]
-        data = [constants, immutable, function.__defaults__, function.__kwdefaults__]
-        self._words.add(text + _text_of(data, DATA_DEPTH))
-        self._queue.extend((each, 0) for each in captured if _may_have_code(each))
-        self._add_variables(function.__globals__, names)
-        for each in captured:
-            if not callable(each):
-                self._add_constructor_calls(type(each), [function.__globals__])
-
-    def _add_variables(self, namespace: Namespace, names: Sequence[str]) -> None:
-        """`names` may be global variables, modules that a function imports, or attributes of either."""
-        source = module_source(namespace.get("__file__") or "")
-        for name in names:
-            value = namespace.get(name, sys.modules.get(name))
-            if isinstance(value, types.ModuleType):
-                self._add_module(value.__name__, [each for each in names if each != name], namespace)
-            if (id(namespace), name) in self._seen_variables:
-                continue
-            self._seen_variables.add((id(namespace), name))
-            if name in namespace and _may_have_code(value):
-                self._queue.append((value, 0))
-            if origin := import_origin(namespace, name):
-                self._add_module(origin[0], [origin[1]], namespace)
-            self._add_statements(namespace, source.statements.get(name, ()))
-
-    def _add_module(self, module: str, names: Sequence[str], importer: Namespace) -> None:
-        members = getattr(sys.modules.get(module), "__dict__", {})
-        if not _is_own(members.get("__file__") or "<built-in>"):
-            if version := package_version(module):
-                self._words.add(version)
-        elif members is not importer:
-            unseen = [name for name in names if name in members and (id(members), name) not in self._seen_variables]
-            self._add_variables(members, unseen)
-
-    def _add_object(self, value: object) -> None:
-        """For an object that the code gets without a global name, such as the `self` of a method."""
+    used_names: set[str] = set()
+    words: set[str] = set()
+    seen: dict[int, object] = {}
+    queue: deque[tuple[object, int]] = deque([(start, 0)])
+    while queue and len(seen) < MOST_OBJECTS:
+        value, depth = queue.popleft()
+        if type(value) in _SCALARS or id(value) in seen:
+            continue
+        seen[id(value)] = value
+        if isinstance(value, types.FunctionType) and _is_own(value.__code__.co_filename):
+            text, names = _read(value.__code__)
+            used = dict(_globals_of(value, names))
+            captured = list(_captured(value))
+            used_names.update(type(each).__name__ for each in captured)
+            used_names.update(names)
+            constants = {name: each for name, each in used.items() if name.rpartition(".")[2].isupper()}
+            if value.__code__.co_filename in _loaded_sources():
+                constants = {}
+            immutable = [each for each in captured if type(each) in (*_SCALARS, tuple, frozenset)]
+            words.add(text + _text_of([constants, immutable, value.__defaults__, value.__kwdefaults__], DATA_DEPTH))
+            queue.extend((each, 0) for each in (*used.values(), *captured) if _may_have_code(each))
+            continue
         owner = value if isinstance(value, type) else type(value)
-        for namespace in _own_namespaces():
-            names = [name for name, each in namespace.copy().items() if each is value or each is owner]
-            self._add_variables(namespace, names)
-        self._add_constructor_calls(owner, _own_namespaces())
+        if methods := _own_methods(owner):
+            used_names.add(owner.__name__)
+            queue.extend((method, 0) for method in methods)
+        if isinstance(value, types.MethodType) and depth == 0:
+            used_names.update(_variables_with(value.__self__), [type(value.__self__).__name__])
+        if depth < LIBRARY_DEPTH:
+            queue.extend((each, depth + 1) for each in _wrapped_by(value))
+    return _hash([*sorted(words), program_definitions().digest(frozenset(used_names))]) if words or used_names else ""
 
-    def _add_constructor_calls(self, owner: type, namespaces: Iterable[Namespace]) -> None:
-        if owner.__module__.partition(".")[0] in ("amas", "builtins"):
-            return
-        for namespace in namespaces:
-            self._add_statements(
-                namespace, module_source(namespace.get("__file__") or "").calls.get(owner.__name__, ())
-            )
 
-    def _add_statements(self, namespace: Namespace, statements: Iterable[Statement]) -> None:
-        for statement in statements:
-            self._words.add(statement.text)
-            self._add_variables(namespace, statement.names)
+def _variables_with(value: object) -> list[str]:
+    """For the `self` of a method, which the function does not name."""
+    modules = [getattr(module, "__dict__", {}) for module in list(sys.modules.values())]
+    own = [names.copy() for names in modules if names.get("__file__") in _loaded_sources()]
+    return [name for names in own for name, each in names.items() if each is value]
 
 
 def _may_have_code(value: object) -> bool:
@@ -215,7 +195,9 @@ def _read(code: types.CodeType) -> tuple[str, tuple[str, ...]]:
     """The digest of the instructions and constants, and the names that they use. Line numbers do not count."""
     names = list(code.co_names)
     parts: list[object] = [code.co_code, code.co_names]
-    for constant in code.co_consts:
+    # A first constant that no instruction loads is the docstring.
+    is_loaded = any(each.opcode in dis.hasconst and each.arg == 0 for each in dis.get_instructions(code))
+    for constant in code.co_consts if is_loaded else code.co_consts[1:]:
         if isinstance(constant, types.CodeType):
             text, inner = _read(constant)
             parts.append(text)

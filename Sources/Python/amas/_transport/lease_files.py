@@ -22,6 +22,8 @@ class LeaseFiles:
         subject = f"the file {new.name!r}"
         self._check_supported(subject)
         lease.check()
+        if lease.backlog and not lease.is_forked:
+            lease.backlog.commit()
         try:
             reference = new.upload(lease.transport, "/work/create_file", {"X-Amas-Lease": lease.token}, lease._is_held)
         except Error as error:

@@ -123,7 +123,7 @@ export class Backtest implements BacktestHooks {
       ...doubtful.map((name) => `"${name}" may have got other arguments. ${REMEDY}`),
       ...unneeded.map((name) => `"${name}" has no record, and the run has ended without it`),
       ...[...this.#rewritten.values()].map(
-        (name) => `"${name}" has other code, and has not run because it is not read-only`,
+        (name) => `"${name}" has other code or setup, and has not run because it is not read-only`,
       ),
       ...uncompared.map(() => "the emitted items were not compared, because the record or the run lacks some of them"),
     ];

@@ -27,19 +27,37 @@ export async function send(text: string) {
 export default function archive() {
   return "folder";
 }
-export const unused = "one";
+export const unused = "one"; // A remark.
+export let currency;
+export function configure(name) {
+  currency = name + "sign";
+}
+export class Gateway {
+  refund(cents) {
+    return cents
+      * 77;
+  }
+}
 `,
   "main.ts": `
 import keep, { send as reply } from "./mail.ts";
 const { limit,
   currency } = { limit: 10, currency: "EUR" };
 const prompt = "Be kind.";
+const worker = new Worker("shop", { version: "first" });
+async function main() {
+  configure("francs");
+  worker.agent("pay", makeAgent(new Gateway("pounds")));
+  await import("./late.ts");
+}
+await main();
 worker.agent("support", async (ctx) => {
   const text = await ctx.step("answer", () => ask(prompt, "briefly"));
   const sign = (body) => body + "!";
   await ctx.step("mail", () => reply(sign(text), currency, keep()));
 });
 `,
+  "late.ts": 'register("card", () => "fee");',
   "node_modules/postman/package.json": '{ "version": "1.0.0" }',
 };
 
@@ -50,15 +68,16 @@ function digestAfter(edit) {
       mkdirSync(dirname(join(root, name)), { recursive: true });
       writeFileSync(join(root, name), edit(text));
     }
-    const definitions = new Definitions([join(root, "main.ts"), join(root, "mail.ts")]);
+    const definitions = new Definitions([join(root, "main.ts")]);
     return definitions.digestOf("() => reply(sign(text), currency, keep())");
   } finally {
     rmSync(root, { recursive: true });
   }
 }
 
-test("the digest covers helpers, constants, objects and packages", () => {
-  for (const old of ["shop@", "from:", "signature", "Regards", "transport.send", "folder", "EUR", "!", "1.0.0"]) {
+test("the digest covers helpers, constants, objects, packages and the setup", () => {
+  const used = ["shop@", "from:", "signature", "Regards", "transport.send", "folder", "EUR", "!", "1.0.0"];
+  for (const old of [...used, '+ "sign', "77", "francs", "pounds", "fee"]) {
     assert.notEqual(
       digestAfter((text) => text.replace(old, `${old}2`)),
       digestAfter(String),
@@ -68,7 +87,7 @@ test("the digest covers helpers, constants, objects and packages", () => {
 });
 
 test("the digest leaves out comments, awaited values and unrelated code", () => {
-  for (const old of ["address", "briefly", "Be kind", "one", "as reply"]) {
+  for (const old of ["address", "remark", '"first', "briefly", "Be kind", "one", "as reply"]) {
     assert.equal(
       digestAfter((text) => text.replace(old, `${old}, unused`)),
       digestAfter(String),
