@@ -78,7 +78,8 @@ def test_waiting_tasks_finish_after_upgrades_of_the_package_and_the_frameworks(c
     ],
 )
 def test_the_adapters_pass_their_tests_with_the_newest_frameworks(files):
-    command = [os.environ["TEST_NEWEST_FRAMEWORKS"], "-m", "pytest", "-q", "-p", "no:cacheprovider", *files.split()]
+    plugins = ["-p", "no:cacheprovider", "-p", "node_count"]
+    command = [os.environ["TEST_NEWEST_FRAMEWORKS"], "-m", "pytest", "-q", *plugins, *files.split()]
     subprocess.run(command, cwd=HERE, env=environment_with(SOURCES), check=True)
 
 
