@@ -81,14 +81,15 @@ def test_a_killed_agent_finishes_on_another_disk(cluster, vendor, start, tmp_pat
     assert runs.read_text().split() == sorted([*"1234", *(place for place in kills if place != "end")])
     assert script.positions == [0, 1, 2, 3, 4]
     assert setup.client.stream(task_id).text() == "Step 1. Step 2. Step 3. Step 4. Done."
-    assert len(eventually(lambda: journal(cluster, task_id, "model_call"), "the model calls")) == 5
+    # A node writes model calls and log lines to PostgreSQL every 100 ms, and until then the other nodes lack them.
+    eventually(lambda: len(journal(cluster, task_id, "model_call")) >= 5, "the model calls")
+    assert len(journal(cluster, task_id, "model_call")) == 5
 
     tools = [entry for entry in journal(cluster, task_id, "checkpoint") if " tools[" in entry["name"]]
     assert [entry.get("changed_files", []) for entry in tools] == [["work.txt"]] * 4 + [[]]
     listed = [command for entry in tools for command in entry["value"]["commands"]]
     assert all(f"echo {n}a >> work.txt" in command for n, command in zip("1234", listed, strict=True))
-    logged = journal(cluster, task_id, "log")
-    assert any("echo 4a" in entry["message"] for entry in logged), logged
+    eventually(lambda: any("echo 4a" in entry["message"] for entry in journal(cluster, task_id, "log")), "the log line")
 
     variables = (tmp_path / "env").read_text()
     assert "AMAS_" not in variables
