@@ -25,7 +25,7 @@ def main():
     service = Service(mailer)
     configure("EUR")
     shop.billing.rates["GBP"] = 0.8
-    print(code_digest(lambda: service.pay(shop.billing.total(1))))
+    print(code_digest(lambda: service.pay(shop.billing.total(1))), code_digest(__import__("inhouse").refund))
 main()
 """,
     "shop/mail.py": """
@@ -63,6 +63,10 @@ def fee(function): fees[function.__name__] = function
 def card(): return 44
 def total(cents): return cents * rates["USD"] + fees["card"]()
 """,
+    "site-packages/inhouse.py": "def refund(): pass",
+    "site-packages/inhouse-1.dist-info/METADATA": "Name: inhouse\nVersion: 1\n",
+    "site-packages/inhouse-1.dist-info/direct_url.json": '{"url": "file:///checkout", "dir_info": {}}',
+    "site-packages/inhouse-1.dist-info/RECORD": "inhouse.py,sha256=66,18\n",
     "site-packages/postman.py": "",
     "site-packages/postman-1.dist-info/METADATA": "Name: postman\nVersion: 55\n",
 }
@@ -84,7 +88,9 @@ def original(tmp_path_factory):
     return digest_after(tmp_path_factory.mktemp("production"))
 
 
-@pytest.mark.parametrize("old", ["help", "sales", "CAD", "EUR", "0.8", "11", "Regards", "Dear", "22", "33", "44", "55"])
+@pytest.mark.parametrize(
+    "old", ["help", "sales", "CAD", "EUR", "0.8", "11", "Regards", "Dear", "22", "33", "44", "55", "66"]
+)
 def test_what_an_effect_may_use_changes_it(original, tmp_path, old):
     assert digest_after(tmp_path, old, f"{old}9") != original
 
@@ -93,6 +99,6 @@ def test_an_import_changes_it(original, tmp_path):
     assert digest_after(tmp_path, "floor", "ceil") != original
 
 
-@pytest.mark.parametrize("old", ["kind", '"one', "exact", '"late', "Thanks", "Sends", "comment", "nothing"])
+@pytest.mark.parametrize("old", ["kind", '"one', "exact", '"late', "Thanks", "Sends", "comment", "nothing", "checkout"])
 def test_the_agent_its_options_and_unrelated_code_do_not(original, tmp_path, old):
     assert digest_after(tmp_path, old, f"{old}9") == original

@@ -9,6 +9,7 @@ import contextlib
 import functools
 import hashlib
 import importlib.metadata
+import json
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
@@ -197,9 +198,12 @@ def package_version(module: str) -> str:
     for name in sorted(_distributions().get(package, [package])):
         with contextlib.suppress(importlib.metadata.PackageNotFoundError):
             distribution = importlib.metadata.distribution(name)
-            # The program's own distribution has a new version in each release.
-            if distribution.read_text("direct_url.json") is None:
-                versions.append(f"{name} {distribution.version}")
+            origin = json.loads(distribution.read_text("direct_url.json") or "{}")
+            # The source files of an editable installation are part of the program.
+            if not origin.get("dir_info", {}).get("editable"):
+                # A package from a directory or a repository can change without a new version.
+                records = (distribution.read_text("RECORD") or "").splitlines() if origin else []
+                versions += [name, distribution.version, *sorted(line for line in records if ".py," in line)]
     return " ".join(versions)
 
 

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
-from .definitions import Definitions
+from .definitions import Definitions, package_version
 
 # How far a framework's object, such as a tool, may be from the user's function.
 LIBRARY_DEPTH: int = 4
@@ -111,6 +111,9 @@ def code_digest(start: object) -> str:
             words.add(text + _text_of([constants, immutable, value.__defaults__, value.__kwdefaults__], DATA_DEPTH))
             queue.extend((each, 0) for each in (*used.values(), *captured) if _may_have_code(each))
             continue
+        if isinstance(value, types.FunctionType):
+            # The program itself may be installed as a package.
+            words.update(filter(None, [package_version(value.__module__ or "")]))
         owner = value if isinstance(value, type) else type(value)
         if methods := _own_methods(owner):
             used_names.add(owner.__name__)

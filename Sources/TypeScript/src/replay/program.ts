@@ -6,7 +6,7 @@ import { loadBuiltin } from "../transport/builtins.ts";
 import { digest } from "../values/text.ts";
 import { Definitions } from "./definitions.ts";
 
-/** Without an inspector, no two processes have the same code. */
+/** If the program's files cannot be found, no two processes have the same code. */
 const UNKNOWN_CODE = randomUUID();
 let definitions: Definitions | null | undefined;
 
@@ -48,5 +48,6 @@ function ownScripts(): Map<string, string> | null {
   } catch {
     return null;
   }
-  return scripts;
+  // The whole program may be installed in `node_modules`.
+  return scripts.size > 0 ? scripts : null;
 }
