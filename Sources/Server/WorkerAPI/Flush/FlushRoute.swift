@@ -118,9 +118,10 @@ struct FlushRoute: RequestHandler, Sendable {
     /// The delay of a braked user's checkpoint would hold up the operations of other users.
     private func refuseIfBraked(_ operation: FlushOperation) throws(Problem) {
         let state = cluster.state
-        guard let job = LeaseToken(operation.lease[...])?.job(in: state), state.isBraked(job.record.user) else {
-            return
-        }
+        // Reading the lease costs a digest, and usually no user is braked.
+        guard state.brakedUserCount > 0, let job = LeaseToken(operation.lease[...])?.job(in: state),
+            state.isBraked(job.record.user)
+        else { return }
         throw Problem(.rateLimited, "the task's user is over their share; send this with POST /api/v1/work/checkpoint")
     }
 
