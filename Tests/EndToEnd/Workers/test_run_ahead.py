@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import os
 import threading
 import time
 
@@ -70,6 +71,12 @@ def test_an_agent_goes_on_and_its_writes_share_flushes_without_reservations(tran
     assert max(map(len, transport.flushes)) >= 10
 
 
+def fork_and_exit():
+    if (pid := os.fork()) == 0:
+        os._exit(0)
+    os.waitpid(pid, 0)
+
+
 def is_waiting(transport, memory, serve_in_memory, function):
     """Whether the function, which ends the agent, has to wait for the cluster."""
     has_returned = threading.Event()
@@ -91,8 +98,9 @@ def is_waiting(transport, memory, serve_in_memory, function):
         lambda ctx: ctx.step(LOOKUP, lambda: "x" * 40_000),
         lambda ctx: [ctx.step(LOOKUP, int, number) for number in range(65)],
         lambda ctx: ctx.step("effect", int),
+        lambda ctx: [fork_and_exit(), ctx.step(LOOKUP, int)],
     ],
-    ids=["large", "many", "effect"],
+    ids=["large", "many", "effect", "after a fork"],
 )
 def test_what_waits(transport, memory, serve_in_memory, function):
     assert is_waiting(transport, memory, serve_in_memory, function)

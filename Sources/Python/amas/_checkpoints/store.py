@@ -370,7 +370,8 @@ class Store:
     def _store_ahead(self, call: Call, fields: dict[str, object], subject: str, value: bytes | None) -> bool:
         """For a value or a reservation. Returns false if the agent must wait for the commit. Does not block."""
         lease = self._attempt.lease
-        if not lease.backlog or not call.has_no_effect or lease.is_forked:
+        # The cluster applies the rest of a flush after a name that another process has filled.
+        if not lease.backlog or not call.has_no_effect or lease.may_be_shared:
             return False
         if value and (len(value) > LARGEST_BODY_BYTES or self._attempt.stream.has_items_before(call)):
             return False

@@ -1,6 +1,7 @@
 """A worker's hold on one step, and the calls that it makes under it."""
 
 import http.client
+import math
 import os
 import re
 import threading
@@ -25,6 +26,19 @@ VALUE_BYTES: int = 32 << 20
 REJECTED_STATUSES: frozenset[int] = frozenset({400, 404, 410, 413, 422})
 # An operation of a flush with one of these is sent again by itself. 424 means that it was skipped.
 REPEATED_STATUSES: frozenset[int] = RETRIED_STATUSES | {424}
+
+
+# When this process has last forked, on the monotonic clock.
+_forked_at: float = -math.inf
+
+
+def _note_fork() -> None:
+    global _forked_at
+    _forked_at = time.monotonic()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_note_fork)
 
 
 class NoRoomForChild(Exception):
@@ -101,6 +115,11 @@ class Lease:
     def is_forked(self) -> bool:
         """A process that the agent has forked lacks the flusher's threads."""
         return os.getpid() != self.pid
+
+    @property
+    def may_be_shared(self) -> bool:
+        """Whether another process has a copy of this lease, and could store a checkpoint under the same name."""
+        return _forked_at >= self._claimed_at
 
     def elapsed(self) -> float:
         """The seconds since the claim, in which the protocol expresses times."""
