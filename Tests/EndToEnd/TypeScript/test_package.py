@@ -81,11 +81,11 @@ def test_a_new_project_compiles_and_runs_on_the_oldest_node(project, dev_node, c
 
 
 def test_the_declarations_and_the_manual_have_no_type_errors(project):
-    for page in [PROJECT / "README.md", *PROJECT.glob("docs/*.md")]:
+    for page in [PROJECT / "README.md", *PROJECT.glob("docs/*.md"), *PROJECT.glob("docs/reference/*.md")]:
         for line, code in code_blocks(page).items():
             # The global Worker is the browser's.
             header = "" if 'from "amas"' in code else 'import { Worker } from "amas";'
-            (project / f"{page.name}-{line}.ts").write_text(header + "\n" * line + code)
+            (project / f"{page.parent.name}-{page.name}-{line}.ts").write_text(header + "\n" * line + code)
     shutil.copy(Path(__file__).with_name("manual.d.ts"), project)
     shutil.copy(PROJECT / "cluster/benchmarks/workers/with-amas.ts", project)
     # skipLibCheck would hide an error in the package, such as a reference to a stripped internal type.

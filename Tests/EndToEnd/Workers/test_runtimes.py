@@ -95,7 +95,7 @@ def test_a_worker_patches_only_the_methods_in_the_manual():
         "Loop.call_later",
     }
     assert for_models == {"HTTPConnection.endheaders", "HTTPConnection.getresponse", "Client.send", "AsyncClient.send"}
-    manual = (PROJECT / "docs/workers.md").read_text()
+    manual = (PROJECT / "docs/reference/workers.md").read_text()
     assert [name for name in at_start | for_models if f"`{name}`" not in manual] == []
 
 
