@@ -28,8 +28,7 @@ def test_the_first_screen_of_the_readme(tmp_path):
     commands = re.findall(r"^\$ (?!pip )(.*?) *(?:#.*)?$", block("README.md", "console"), re.MULTILINE)
     commands = [f"{command}\nRUN=$!" if command.startswith("amas run") else command for command in commands]
     script = ["```sh", *commands, "until amas task approve last; do sleep 0.2; done", "wait $RUN", "```"]
-    programs = [block("README.md", "python\n# agent.py"), block("docs/tutorial.md", "python\n# chat.py")]
-    (tmp_path / "page.md").write_text("\n".join(programs + script))
+    (tmp_path / "page.md").write_text("\n".join([block("README.md", "python\n# agent.py"), *script]))
     assert "paid 1550 cents" in follow(tmp_path / "page.md", tmp_path / "output")
 
 
