@@ -92,6 +92,16 @@ def test_the_declarations_and_the_manual_have_no_type_errors(project):
     typescript.tsc(project, "--noEmit", "--skipLibCheck", "false", "--skipDefaultLibCheck")
 
 
+def test_the_readme_and_the_skill_stand_alone_and_their_code_runs(project):
+    for name in "README", "SKILL":
+        page = project / f"node_modules/amas/{name}.md"
+        assert not re.search(r"\]\((?!https://)", page.read_text())
+        (project / f"{name}.ts").write_text("\n".join(code_blocks(page).values()))
+    typescript.tsc(project)
+    for name in "README", "SKILL":
+        assert "pass 1" in execute(typescript.OLDEST_NODE, project / f"dist/{name}.js", env={}, timeout=TIMEOUT)
+
+
 def test_the_browser_declarations_need_no_types_of_node(project):
     (project / "page.ts").write_text('export * from "amas/browser";')
     options = {"strict": True, "target": "es2022", "module": "preserve", "types": [], "skipDefaultLibCheck": True}
