@@ -14,6 +14,7 @@ BUILT_IN_FLAGS = {"help", "version"}
 class Argument:
     syntax: str  # as in "-o, --output <output>"
     description: str
+    option: str | None  # as in "--output"; None for a positional argument
 
 
 @dataclass(frozen=True)
@@ -60,7 +61,7 @@ def _command(info: dict[str, Any], parent: str) -> Command:
         abstract=info.get("abstract", ""),
         paragraphs=paragraphs,
         usage=" ".join([name, *_usage(arguments), *(["<subcommand>"] if subcommands else [])]),
-        arguments=[Argument(_syntax(argument), _description(argument)) for argument in arguments],
+        arguments=[Argument(_syntax(argument), _description(argument), _option(argument)) for argument in arguments],
         subcommands=subcommands,
     )
 
@@ -77,10 +78,17 @@ def _usage(arguments: list[dict[str, Any]]) -> Iterator[str]:
             yield f"[{_syntax(argument)}]" if argument["isOptional"] else _syntax(argument)
 
 
+def _names(argument: dict[str, Any]) -> list[str]:
+    return [("--" if name["kind"] == "long" else "-") + name["name"] for name in argument.get("names", [])]
+
+
+def _option(argument: dict[str, Any]) -> str | None:
+    return max(_names(argument), key=len, default=None)
+
+
 def _syntax(argument: dict[str, Any]) -> str:
-    names = [("--" if name["kind"] == "long" else "-") + name["name"] for name in argument.get("names", [])]
     value = "" if argument["kind"] == "flag" else f"<{argument['valueName']}>"
-    parts = [", ".join(sorted(names, key=len)), value, "..." if argument["isRepeating"] else ""]
+    parts = [", ".join(sorted(_names(argument), key=len)), value, "..." if argument["isRepeating"] else ""]
     return " ".join(filter(None, parts))
 
 

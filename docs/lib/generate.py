@@ -4,6 +4,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+import lengths
 import links
 import references
 
@@ -26,6 +27,8 @@ def problems(generated: dict[str, str]) -> Iterator[str]:
     for page in pages:
         if page != INDEX and page not in listed:
             yield f"{page.relative_to(ROOT)} is missing from docs/README.md; add a row that says what it answers"
+    yield from lengths.problems(ROOT)
+    yield from links.removed(ROOT / "docs", ROOT / "docs/lib/kept-anchors.txt")
 
 
 def main(mode: str, amas: str) -> None:

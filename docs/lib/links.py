@@ -8,6 +8,11 @@ from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 FENCED_BLOCK = re.compile(r"^ *(`{3,}|~{3,}).*?^ *\1", re.MULTILINE | re.DOTALL)
+# A python block that is directly followed by a ts block shows one example in both languages.
+LANGUAGE_PAIR = re.compile(
+    r"^(?P<python>( *)(`{3,})python\n(?:(?! *\3).*\n)*\2\3\n)\n*(?P<ts>\2(`{3,})ts\n(?:(?! *\5).*\n)*\2\5$)",
+    re.MULTILINE,
+)
 CODE_SPAN = re.compile(r"(`+)[^\n]+?\1")
 # Inline links and images, then the definitions of reference links.
 LINK = re.compile(r"\]\(<?([^\s)>]+)|^ {0,3}\[[^\]^]+\]: +<?([^\s>]+)", re.MULTILINE)
@@ -18,17 +23,34 @@ def prose(path: Path) -> str:
     return FENCED_BLOCK.sub(lambda block: "\n" * block[0].count("\n"), path.read_text(encoding="utf-8"))
 
 
+def slug(heading: str) -> str:
+    return re.sub(r"<a [^>]*>|</a>|\]\([^)]*\)|[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
+def heading_anchors(text: str) -> Iterator[tuple[int, str]]:
+    """The index of each heading's line in prose, and the anchor that GitHub derives from the heading."""
+    seen: Counter[str] = Counter()
+    for index, line in enumerate(text.split("\n")):
+        if heading := re.fullmatch(r"#{1,6} +(.*?) *", line):
+            name = slug(heading[1])
+            yield index, f"{name}-{seen[name]}" if seen[name] else name
+            seen[name] += 1
+
+
 @functools.cache
 def anchors(path: Path) -> set[str]:
-    """Explicit anchors, and those that GitHub derives from headings."""
+    """Explicit anchors, and those of headings."""
     text = prose(path)
-    found = set(re.findall(r'<a (?:id|name)="([^"]+)"', text))
-    seen: Counter[str] = Counter()
-    for heading in re.findall(r"^#{1,6} +(.*?) *$", text, re.MULTILINE):
-        slug = re.sub(r"\]\([^)]*\)|[^\w\- ]", "", heading.lower()).replace(" ", "-")
-        found.add(f"{slug}-{seen[slug]}" if seen[slug] else slug)
-        seen[slug] += 1
-    return found
+    return {*re.findall(r'<a (?:id|name)="([^"]+)"', text), *(anchor for _, anchor in heading_anchors(text))}
+
+
+def target_of(root: Path, page: Path, link: str) -> Path | None:
+    """The file that a link leads to, or None if the link has a scheme or a host."""
+    url = urlsplit(link)
+    if url.scheme or url.netloc:
+        return None
+    base = root if url.path.startswith("/") else page.parent
+    return (base / unquote(url.path).lstrip("/")).resolve() if url.path else page
 
 
 def relative_links(root: Path, page: Path) -> Iterator[tuple[int, str, Path]]:
@@ -36,12 +58,8 @@ def relative_links(root: Path, page: Path) -> Iterator[tuple[int, str, Path]]:
     text = CODE_SPAN.sub("", prose(page))
     for match in LINK.finditer(text):
         link = match[1] or match[2]
-        url = urlsplit(link)
-        if url.scheme or url.netloc:
-            continue
-        base = root if url.path.startswith("/") else page.parent
-        target = (base / unquote(url.path).lstrip("/")).resolve() if url.path else page
-        yield text.count("\n", 0, match.start()) + 1, link, target
+        if target := target_of(root, page, link):
+            yield text.count("\n", 0, match.start()) + 1, link, target
 
 
 def broken(root: Path, page: Path) -> Iterator[str]:
@@ -51,3 +69,15 @@ def broken(root: Path, page: Path) -> Iterator[str]:
             yield f"{page.relative_to(root)}:{line}: broken link {link}: no such file in the repository"
         elif url.fragment and target.suffix == ".md" and unquote(url.fragment) not in anchors(target):
             yield f"{page.relative_to(root)}:{line}: broken link {link}: no such anchor"
+
+
+def removed(docs: Path, record: Path) -> Iterator[str]:
+    """The pages and anchors of the record that no longer exist. Each of its lines has a page and then its anchors."""
+    for line in record.read_text(encoding="utf-8").splitlines():
+        if line.startswith("#"):
+            continue
+        name, *kept = line.split()
+        if not (docs / name).exists():
+            yield f"docs/{name} was removed, but others may link to it; keep a page that links to its new place"
+        elif missing := [anchor for anchor in kept if anchor not in anchors(docs / name)]:
+            yield f'docs/{name} lost anchors that others may link to: {", ".join(missing)}; keep each as <a id="...">'
