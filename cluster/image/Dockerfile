@@ -10,6 +10,7 @@ RUN . ./cluster/lib/packages.sh && apt-get update && \
 COPY Package.swift ./
 COPY Tests Tests
 COPY Sources Sources
+COPY docs/examples docs/examples
 COPY cluster/dashboard cluster/swift cluster/
 COPY cluster/lib/common.sh cluster/lib/swiftc cluster/lib/
 RUN cluster/dashboard && cluster/swift build -c release --product amas

@@ -31,10 +31,10 @@ graph = create_agent(
     system_prompt="Help the customer with their orders.",
     middleware=[HumanInTheLoopMiddleware({"refund": True})],
 )
-worker = amas.Worker("support", version="1")
+worker = amas.Worker("support", version="1", run_ahead=True)
 
 
-@worker.agent(replay_model_calls=True)
+@worker.agent(replay_model_calls=True, read_only_tools=["order_status"])
 def langgraph_support(ctx: amas.Context) -> str:
     for mode, data in graph.stream({"messages": [ctx.parameters["question"]]}, stream_mode=["messages", "values"]):
         if mode == "values":
@@ -44,4 +44,5 @@ def langgraph_support(ctx: amas.Context) -> str:
     return str(state["messages"][-1].text)
 
 
-worker.run()
+if __name__ == "__main__":
+    worker.run()

@@ -26,10 +26,10 @@ def refund(order: str) -> str:
 
 
 agent = Agent(name="Support", instructions="Help the customer with their orders.", tools=[order_status, refund])
-worker = amas.Worker("support", version="1")
+worker = amas.Worker("support", version="1", run_ahead=True)
 
 
-@worker.agent(replay_model_calls=True)
+@worker.agent(replay_model_calls=True, read_only_tools=["order_status"])
 async def openai_support(ctx: amas.Context) -> str:
     result = Runner.run_streamed(agent, ctx.parameters["question"])
     async for event in result.stream_events():
@@ -38,4 +38,5 @@ async def openai_support(ctx: amas.Context) -> str:
     return str(result.final_output)
 
 
-worker.run()
+if __name__ == "__main__":
+    worker.run()

@@ -157,9 +157,14 @@ struct VersionCommand: ParsableCommand {
 }
 
 /// Runs the command that the process's arguments name, then exits.
-/// The executable passes the arguments in, so that a new commit or dashboard does not rebuild this module.
-public func runCommandLine(commit: String, dashboard: [(path: String, base64: StaticString)]) async {
+/// The executable passes the arguments in, so that a new commit, dashboard or example does not rebuild this module.
+public func runCommandLine(
+    commit: String, dashboard: [(path: String, base64: StaticString)],
+    projectFiles: [(path: String, base64: StaticString)]
+) async {
     await BundledDashboard.$files.withValue(dashboard.map(EmbeddedFile.init)) {
-        await VersionCommand.$commit.withValue(commit) { await Amas.main() }
+        await ProjectFiles.$embedded.withValue(projectFiles) {
+            await VersionCommand.$commit.withValue(commit) { await Amas.main() }
+        }
     }
 }

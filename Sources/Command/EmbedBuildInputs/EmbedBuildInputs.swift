@@ -1,11 +1,13 @@
 import Foundation
 import PackagePlugin
 
-/// Generates two constants whenever SwiftPM plans a build:
+/// Generates three constants whenever SwiftPM plans a build:
 ///
 /// - `buildCommit`, the git commit of the source tree. It ends in `-dirty` if a tracked file has uncommitted changes.
 ///   `Context.gitInformation` in `Package.swift` would be stale: SwiftPM caches the evaluated manifest.
 /// - `dashboardFiles`, the files that `./cluster/dashboard` wrote to `.build/dashboard`; empty if it has not run.
+/// - `projectFiles`, what `amas new` copies: the example applications and each package's `SKILL.md`. A missing input
+///   fails the build.
 @main
 struct EmbedBuildInputs: BuildToolPlugin {
     /// Replaces the file only when it changes, so that an unchanged tree is not compiled again.
@@ -25,6 +27,14 @@ struct EmbedBuildInputs: BuildToolPlugin {
             done
           fi
           echo "]"
+          echo "let projectFiles: [(path: String, base64: StaticString)] = ["
+          cd "$1"
+          files=$(find docs/examples/agent docs/examples/chat docs/examples/coding \
+            Sources/Python/amas/SKILL.md Sources/TypeScript/SKILL.md -maxdepth 1 -type f ! -name '.*')
+          echo "$files" | LC_ALL=C sort | while read -r file; do
+            printf '("%s", "%s"),\\n' "$file" "$(base64 -w 0 "$file")"
+          done
+          echo "]"
         ) >"$2.new"
         cmp -s "$2.new" "$2/BuildInputs.swift" || mv "$2.new" "$2/BuildInputs.swift"
         """
@@ -33,7 +43,8 @@ struct EmbedBuildInputs: BuildToolPlugin {
         let output = context.pluginWorkDirectoryURL.appending(path: "Generated")
         return [
             .prebuildCommand(
-                displayName: "Embedding the git commit and the dashboard", executable: URL(filePath: "/bin/sh"),
+                displayName: "Embedding the git commit, the dashboard and the examples",
+                executable: URL(filePath: "/bin/sh"),
                 arguments: ["-c", Self.script, "sh", context.package.directoryURL.path, output.path],
                 environment: ["PATH": ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin:/bin"],
                 outputFilesDirectory: output)

@@ -1,3 +1,3 @@
 import CLI
 
-await runCommandLine(commit: buildCommit, dashboard: dashboardFiles)
+await runCommandLine(commit: buildCommit, dashboard: dashboardFiles, projectFiles: projectFiles)

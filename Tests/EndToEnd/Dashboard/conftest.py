@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from harness import free_port_range, is_listening, running_cluster, running_server
 from harness.browser import DESKTOP, chromium
+from harness.projects import create_project
 
 ROLES = ["viewer", "user", "analyst", "manager", "cluster_admin"]
 
@@ -45,6 +46,11 @@ def cluster(tmp_path_factory, node_count):
         for role in ROLES:
             running.create_user(role, role)
         yield running
+
+
+@pytest.fixture(scope="session")
+def chat_project(tmp_path_factory):
+    return create_project("chat", tmp_path_factory.mktemp("projects"))
 
 
 @pytest.fixture(scope="session")

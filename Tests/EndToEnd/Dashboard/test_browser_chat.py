@@ -1,4 +1,4 @@
-"""The example page, on another origin than the cluster."""
+"""The page of `amas new --template chat`, on another origin than the cluster."""
 
 import contextlib
 import os
@@ -6,7 +6,6 @@ import signal
 import subprocess
 import sys
 import threading
-from pathlib import Path
 
 import amas
 import pytest
@@ -15,7 +14,6 @@ from playwright.sync_api import expect
 
 pytestmark = pytest.mark.three_nodes
 
-EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 GREETING = "Hello! How can I help <b>you</b>?"
 LOST = "Let me think about this for a very long time, and then for a little longer."
 REPLY = "Your order left our warehouse yesterday, and arrives on Monday."
@@ -23,13 +21,13 @@ MILLISECONDS = 120_000
 
 
 @pytest.fixture
-def start(cluster):
+def start(cluster, chat_project):
     with contextlib.ExitStack() as stack:
 
         def run(example, nodes, *arguments):
             variables = {"AMAS_URL": ",".join(map(cluster.node_url, nodes)), "AMAS_TOKEN": cluster.key}
             process = subprocess.Popen(
-                [sys.executable, "-B", EXAMPLES / example, *arguments], env=os.environ | variables
+                [sys.executable, "-B", chat_project / example, *arguments], env=os.environ | variables
             )
             stack.callback(process.wait)
             stack.callback(process.kill)
@@ -70,7 +68,7 @@ def example(cluster, start):
     thread = threading.Thread(target=worker.run)
     thread.start()
     port = cluster.port + 82
-    start("browser_chat.py", NODES, str(port))
+    start("server.py", NODES, str(port))
     eventually(lambda: is_listening(port) and cluster.send("GET", "/api/v1/agents/chat").status == 200, "the example")
     yield f"http://localhost:{port}/"
     worker.stop()
@@ -130,8 +128,8 @@ def test_a_reply_survives_a_reload_and_the_death_of_its_worker_and_node(cluster,
     leader = cluster.leader()
     others = [node for node in NODES if node != leader]
     port = cluster.port + 82
-    worker = start("chat.py", others)
-    start("browser_chat.py", [leader, *others], str(port))
+    worker = start("worker.py", others)
+    start("server.py", [leader, *others], str(port))
     eventually(lambda: is_listening(port) and cluster.send("GET", "/api/v1/agents/chat").status == 200, "the example")
     messages = page.locator("#messages p")
     earlier = ["Hi", GREETING, "Where is my order?"]
@@ -145,7 +143,7 @@ def test_a_reply_survives_a_reload_and_the_death_of_its_worker_and_node(cluster,
     expect(messages).to_contain_text([*earlier, "Let me"], timeout=MILLISECONDS)
     worker.kill()
     with killed(cluster, leader):
-        start("chat.py", others)
+        start("worker.py", others)
         expect(page.get_by_role("button", name="Send")).to_be_enabled(timeout=MILLISECONDS)
         expect(messages).to_have_text([*earlier, REPLY])
         page.screenshot(path=tmp_path / "chat.png")

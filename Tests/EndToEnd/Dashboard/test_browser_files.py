@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from harness import PROJECT, eventually, free_port_range, is_listening, running_cluster
+from harness import eventually, free_port_range, is_listening, running_cluster
 from harness.files import pdf, photo
 from harness.provider import Provider, Script
 from playwright.sync_api import expect
@@ -74,7 +74,7 @@ def received_files(request):
 
 
 def test_a_visitor_gets_the_agent_s_file_after_the_death_of_the_worker_and_a_node(
-    cluster, provider, page, start, tmp_path
+    cluster, provider, page, start, chat_project, tmp_path
 ):
     bag, receipt = tmp_path / "bag.png", tmp_path / "receipt.pdf"
     bag.write_bytes(photo(10_000_000))
@@ -84,7 +84,7 @@ def test_a_visitor_gets_the_agent_s_file_after_the_death_of_the_worker_and_a_nod
     # The leader dies with the model call, whose worst case has reserved the whole budget of the visitor's token.
     leader = cluster.leader()
     worker = start(worker_script, url=cluster.node_url(leader))
-    start(PROJECT / "docs/examples/browser_chat.py", str(port))
+    start(chat_project / "server.py", str(port))
     eventually(lambda: is_listening(port) and cluster.send("GET", "/api/v1/agents/chat").status == 200, "the example")
 
     page.goto(f"http://localhost:{port}/")

@@ -1,4 +1,4 @@
-"""docs/examples/coding changes a local bare repository, with one worker key for each of its two workers."""
+"""`amas new --template coding` changes a local bare repository, with one worker key for each of its two workers."""
 
 import contextlib
 import os
@@ -7,9 +7,9 @@ import sys
 
 import pytest
 from coding import CLAUDE, MOCK, REAL, Machine, Script, data_of, journal
-from harness import PROJECT, eventually, execute
+from harness import eventually, execute
+from harness.projects import create_project, run_project_tests
 
-EXAMPLE = PROJECT / "docs/examples/coding"
 CREDENTIAL = "made-up-git-credential"
 pytestmark = pytest.mark.slow
 
@@ -43,6 +43,7 @@ def origin(tmp_path):
 
 @contextlib.contextmanager
 def workers(cluster, keys, directory, program):
+    project = create_project("coding", directory)
     for name in keys:
         (directory / name).mkdir()
     program.install(directory / "coder/claude")
@@ -54,7 +55,7 @@ def workers(cluster, keys, directory, program):
     }
     with contextlib.ExitStack() as stack:
         for name, key in keys.items():
-            script = EXAMPLE / f"{name}.py"
+            script = project / f"{name}.py"
             stack.enter_context(Machine(cluster, directory / name, script, AMAS_TOKEN=key, **variables[name]))
         yield
 
@@ -66,6 +67,10 @@ def submit(cluster, url):
 def request_of(cluster, task_id):
     assert cluster.wait_for(task_id, {"waiting_approval", "failed"})["status"] == "waiting_approval"
     return eventually(lambda: journal(cluster, task_id, "approval"), "the request")[0]
+
+
+def test_the_projects_own_test_passes(tmp_path):
+    run_project_tests(create_project("coding", tmp_path))
 
 
 @pytest.mark.parametrize("program", [pytest.param(MOCK, id="mock"), pytest.param(CLAUDE, id="claude", marks=REAL)])

@@ -11,6 +11,7 @@ import sys
 import threading
 
 import pytest
+from harness import PROJECT
 
 AMAS = os.environ["TEST_AMAS"]
 TIMEOUT = 60
@@ -326,6 +327,26 @@ def test_new_overwrites_nothing_and_refuses_unusable_names(amas, home):
     assert "already exists" in amas("new", "projects/My-Agent", code=1)
     assert "built-in" in amas("new", "code_analysis", code=2)
     assert "cannot name an agent" in amas("new", 'a"b', code=2)
+    assert "only in Python" in amas("new", "site", "--template", "chat", "--language", "typescript", code=2)
+    assert "'agent', 'chat' or 'coding'" in amas("new", "site", "--template", "shop", code=2)
+    assert not (home / "site").exists()
+
+
+@pytest.mark.parametrize(
+    ("options", "package", "example"),
+    [
+        ([], "Python/amas", None),
+        (["--language", "typescript"], "TypeScript", None),
+        *[(["--template", name], "Python/amas", name) for name in ("agent", "chat", "coding")],
+    ],
+)
+def test_new_copies_the_skill_of_the_language_and_the_whole_example(amas, tmp_path, options, package, example):
+    amas("new", str(tmp_path / "project"), *options)
+    sources = [PROJECT / "Sources" / package / "SKILL.md"]
+    if example:
+        sources += [path for path in (PROJECT / "docs/examples" / example).iterdir() if path.name != "__pycache__"]
+    for source in sources:
+        assert (tmp_path / "project" / source.name).read_bytes() == source.read_bytes()
 
 
 def test_the_provider_of_the_flag_serves_a_client_that_has_found_the_node(url, environment):

@@ -3,6 +3,7 @@
 import amas
 import pytest
 from harness import PROJECT, eventually
+from harness.projects import create_project, run_project_tests
 from support import TIMEOUT, await_agent, provider_calls
 
 pytestmark = pytest.mark.three_nodes
@@ -10,10 +11,12 @@ pytestmark = pytest.mark.three_nodes
 EXAMPLES = PROJECT / "docs/examples"
 
 
-def test_the_chat_continues_a_reply_that_was_cut_off(cluster, client, spawn):
+def test_the_chat_continues_a_reply_that_was_cut_off(cluster, client, spawn, tmp_path):
+    project = create_project("chat", tmp_path)
+    run_project_tests(project)
     replies = [{"text": text} for text in ("Hello Ada.", "Unfinished words that nobody keeps.", "You are Ada.")]
     cluster.simulate("groq", replies=replies, faults=[{"kind": "stall", "skip": 1, "first": 1, "after_chunks": 5}])
-    first = spawn(EXAMPLES / "chat.py")
+    first = spawn(project / "worker.py")
     await_agent(cluster, "chat")
     chat = client.conversation("chat", "ada")
     assert chat.ask("I am Ada.", timeout=TIMEOUT) == "Hello Ada."
@@ -22,7 +25,7 @@ def test_the_chat_continues_a_reply_that_was_cut_off(cluster, client, spawn):
     while "Unfinished" not in amas.Transcript(items).text:
         items.append(next(stream))
     first.kill()
-    spawn(EXAMPLES / "chat.py")
+    spawn(project / "worker.py")
     assert client.wait(task.id, timeout=TIMEOUT).data == "You are Ada."
     history = chat.history()
     assert [turn["content"] for turn in history] == ["I am Ada.", "Hello Ada.", "Who am I?", "You are Ada."]

@@ -1,4 +1,4 @@
-"""Lets Claude Code change a repository, and returns the patch. See docs/coding-agents.md.
+"""Lets Claude Code change a repository, and returns the patch. See README.md.
 
 Claude Code can do whatever this worker can, so it has no credential for the repository, and runs in its own container.
 """

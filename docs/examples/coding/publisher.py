@@ -1,6 +1,4 @@
-"""Has coder.py change a repository, and pushes the change once a user has approved it. See docs/coding-agents.md.
-
-amas.Client().submit("change", {"url": "https://git.example.org/shop.git", "request": "Round totals"}, budget_usd=5)
+"""Has coder.py change a repository, and pushes the change once a user has approved it. See README.md.
 
 Only this worker has git's credential. All it takes from the coding agent is a patch, of which it checks out no file.
 """
@@ -14,7 +12,7 @@ from pathlib import Path
 
 import amas
 
-worker = amas.Worker("publisher")
+worker = amas.Worker("publisher", run_ahead=True)
 AUTHOR = ["-c", "user.name=Coding agent", "-c", "user.email=coding-agent@example.org"]
 
 
@@ -75,7 +73,7 @@ def change(ctx: amas.Context) -> dict[str, str]:
     patch = edit.data["patch"]
 
     branch = f"amas/{ctx.task_id}"
-    diff = ctx.step("diff", describe, url, base, patch)
+    diff = ctx.step(amas.Checkpoint("diff", read_only=True), describe, url, base, patch)
     details = {"request": request, "summary": edit.data["summary"], "url": url, "branch": branch, "diff": diff}
     ctx.approval("push", f"Push a change to {url}", details)
     commit = ctx.step(amas.Checkpoint("push", once=True), push, url, base, patch, branch, request)

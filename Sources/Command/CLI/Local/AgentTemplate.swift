@@ -1,4 +1,4 @@
-/// The files that `amas new` creates for one language.
+/// The files that `amas new` creates for one kind of project.
 protocol AgentTemplate {
     var documents: [TaskArtifacts.Document] { get }
 

@@ -1,4 +1,4 @@
-"""A durable PydanticAI agent that streams its text. Needs the extra `pydantic-ai`; see docs/frameworks.md."""
+"""A durable PydanticAI agent that streams its text. `python agent.py` starts its worker; see README.md."""
 
 # mypy: disable-error-code="import-not-found, untyped-decorator"
 
@@ -34,17 +34,20 @@ def order_status(order: str) -> str:
 @agent.tool_plain(requires_approval=True)
 def refund(order: str) -> str:
     """Refunds an order."""
+    # The key is the same if this call runs again after a crash. Pass it to the payment service.
     print(f"refunding {order} with key {amas.current().idempotency_key}", flush=True)
     return f"Order {order} is refunded."
 
 
-worker = amas.Worker("support", version="1")
+# With run_ahead, the agent does not wait for the commit of a model call or of a read-only tool.
+worker = amas.Worker("support", version="1", run_ahead=True)
 
 
-@worker.agent(replay_model_calls=True)
-async def pydantic_support(ctx: amas.Context) -> str:
+@worker.agent(replay_model_calls=True, read_only_tools=["order_status"])
+async def support(ctx: amas.Context) -> str:
     result = await agent.run(ctx.parameters["question"])
     return str(result.output)
 
 
-worker.run()
+if __name__ == "__main__":
+    worker.run()

@@ -1,7 +1,4 @@
-"""A chat that streams its replies and survives the death of its worker. Needs: pip install openai
-
-Run it, and write to it with:
-    amas chat chat
+"""A chat that streams its replies and survives the death of its worker. See README.md.
 
 It reads attached photos and documents. The message /transcript returns the conversation as a file.
 """
@@ -13,7 +10,8 @@ from typing import Any
 import amas
 import openai
 
-worker = amas.Worker("chat", version="1")
+# With run_ahead, the agent does not wait for the commit of a checkpoint that has read_only=True.
+worker = amas.Worker("chat", version="1", run_ahead=True)
 
 
 def user_message(text: str, files: list[amas.File]) -> dict[str, Any]:
@@ -48,7 +46,7 @@ def chat(ctx: amas.Context) -> str | amas.File:
     if ctx.message == "/transcript":
         return ctx.step("transcript", transcript, ctx)
     ctx.history.append(user_message(ctx.message, list(ctx.files)))
-    text = ctx.step("reply", reply, ctx, ctx.history.last(41))
+    text = ctx.step(amas.Checkpoint("reply", read_only=True), reply, ctx, ctx.history.last(41))
     ctx.history.append({"role": "assistant", "content": text})
     return text
 

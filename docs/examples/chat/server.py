@@ -1,7 +1,6 @@
-"""A web server that gives each visitor a page and a token for their own conversation with chat.py.
+"""A web server that gives each visitor a page and a token for their own conversation with worker.py.
 
-Start chat.py, and then:
-    AMAS_URL=... AMAS_TOKEN=... python browser_chat.py 3001
+usage: python server.py PORT
 
 The page calls the cluster itself, so browsers must be able to reach AMAS_URL.
 """
@@ -16,13 +15,14 @@ from pathlib import Path
 
 import amas
 
-URLS = os.environ["AMAS_URL"].split(",")
+# The default is the address of amas dev, whose key the client then finds itself.
+URLS = os.environ.get("AMAS_URL", "http://127.0.0.1:8000").split(",")
 client = amas.Client(URLS)
 
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
-        self.respond(Path(__file__).with_suffix(".html").read_bytes(), {"Content-Type": "text/html; charset=utf-8"})
+        self.respond(Path(__file__).with_name("index.html").read_bytes(), {"Content-Type": "text/html; charset=utf-8"})
 
     def do_POST(self) -> None:
         # Each token has a budget of its own. A real application checks a login here, and limits how many a user gets.
