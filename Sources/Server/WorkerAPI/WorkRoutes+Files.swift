@@ -19,7 +19,7 @@ extension WorkRoutes {
             method: .post, path: "/api/v1/work/create_file", access: .needs(.workQueues),
             traits: RouteTraits(rateLimit: .exempt, log: .failures), operation: "create_work_file",
             summary: "Store the request body as a file of the leased step's task or conversation. Safe to repeat.",
-            query: FileAccess.uploadQuery, headers: [Self.leaseHeader.rawName], body: .stream,
+            query: FileAccess.uploadQuery, headers: [Self.leaseHeader.rawName], body: .stream(mayBeEmpty: true),
             responses: [
                 .init(201, "The file's reference.", schema: "File"),
                 .init(409, "The lease has ended: stop working on the step.", schema: "Problem"),

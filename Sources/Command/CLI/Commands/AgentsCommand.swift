@@ -72,7 +72,7 @@ struct AgentsCommand: ParsableCommand {
         @Option(help: "File with the instructions for the model; - for standard input.") var promptFile: String?
         @Option(help: "Preferred model.") var model: String?
         @Option(help: "Queue of the workers that run the agent.") var queue: String?
-        @Option(help: "Model turns of an agent with MCP tools (default: 25).") var maxTurns: Int64?
+        @Option(help: "Model calls of an agent with MCP tools (default: 25).") var maxTurns: Int64?
         @Option(help: "Task type outside its queue that the agent may start as a child. Can be repeated.")
         var childType: [String] = []
         @Option(help: .duration("How long a worker may compensate after a cancellation."))

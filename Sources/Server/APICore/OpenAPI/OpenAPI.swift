@@ -142,11 +142,12 @@ struct OpenAPI: Sendable {
                     content(schema, type: "application/json", &json)
                 })
         }
-        if case .stream = route.body {
+        if case .stream(let mayBeEmpty) = route.body {
+            let bytes: JSONValue = ["type": "string", "format": "binary", "minLength": mayBeEmpty ? 0 : 1]
             json.name("requestBody")
             json.value([
-                "required": true,
-                "content": ["application/octet-stream": ["schema": ["type": "string", "format": "binary", "minLength": 1]]],
+                "required": .bool(!mayBeEmpty),
+                "content": ["application/octet-stream": ["schema": bytes]],
             ])
         }
         json.field(

@@ -32,7 +32,7 @@ package struct Route: Sendable {
         /// A JSON object of that schema; it may be missing if `isOptional`.
         case json(schema: String, isOptional: Bool)
         /// Any bytes, which the handler reads from `Call.stream`.
-        case stream
+        case stream(mayBeEmpty: Bool)
     }
 
     package struct Response: Sendable {

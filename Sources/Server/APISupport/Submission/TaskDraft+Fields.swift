@@ -66,8 +66,8 @@ extension TaskDraft: RequestDraft {
 
     private static let fileList: JSONValue = [
         "type": "array", "maxItems": .integer(Int64(FileReference.maximumCount)),
-        "items": ["anyOf": [Schemas.reference("File"), Schemas.filled]],
-        "description": "Files for a worker's agent: references, their IDs, or upload:ID.",
+        "items": ["anyOf": [Schemas.object(["id": Schemas.filled], required: ["id"]), Schemas.filled]],
+        "description": "Files for a worker's agent: references (only the id is read), their IDs, or upload:ID.",
     ]
 
     private static func planSchema(_ limits: APILimits) -> JSONValue {

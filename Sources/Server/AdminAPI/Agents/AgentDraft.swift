@@ -103,7 +103,7 @@ struct AgentDraft: RequestDraft {
                 .described(
                     "Workers of this queue run the agent. It then has no tools, and its default task type is its ID."),
             .integer("max_turns", 2...Int(limits.agentTurns)) { $0.spec.maxTurns = UInt32($1) }
-                .described("Model turns of an agent with MCP tools. Default: 25."),
+                .described("Model calls of an agent with MCP tools. Default: 25."),
             // `AgentRoutes` reads the team, because the check needs the caller.
             .custom("team", Schemas.newTeam) { _, _ in },
             .boolean("shared") { $0.spec.isShared = $1 }

@@ -34,7 +34,7 @@ final class WebhookRoute: Sendable {
             query: [
                 .init("integration", "The integration's ID. Optional if the platform has only one.", Schemas.filled),
                 .init("token", "For Salesforce, which signs nothing: the webhook secret.", Schemas.string),
-            ], body: .stream,
+            ], body: .stream(mayBeEmpty: false),
             responses: [
                 .init(200, "Acknowledged, in the form that the platform expects."),
                 .init(401, "The signature is missing or wrong.", schema: "Problem"),

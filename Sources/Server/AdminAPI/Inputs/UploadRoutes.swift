@@ -39,7 +39,8 @@ package struct UploadRoutes: RouteGroup, RequestHandler {
                 method: .post, path: "/api/v1/uploads", access: access, operation: "create_upload",
                 summary: "Store the request body as a file that tasks can name as upload:ID.",
                 query: [name, .customerOfFile, .teamOfCustomer],
-                body: .stream, responses: [.init(201, "The upload.", schema: "Upload")], handler: create),
+                body: .stream(mayBeEmpty: false), responses: [.init(201, "The upload.", schema: "Upload")],
+                handler: create),
             Route(
                 method: .get, path: "/api/v1/uploads", access: access, operation: "list_uploads",
                 summary: "List your uploads, newest first.", query: PageRequest.parameters,

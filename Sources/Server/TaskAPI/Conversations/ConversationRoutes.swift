@@ -71,7 +71,7 @@ package struct ConversationRoutes: RouteGroup, RequestHandler {
                 method: .post, path: "\(path)/files", access: .needs(.createTasks), traits: RouteTraits(log: .failures),
                 operation: "create_conversation_file",
                 summary: "Store the request body as a file of a conversation, for a message. Also needs task:execute.",
-                query: FileAccess.uploadQuery + owner + [.customerOfFile], body: .stream,
+                query: FileAccess.uploadQuery + owner + [.customerOfFile], body: .stream(mayBeEmpty: true),
                 responses: [.init(201, "The file's reference.", schema: "File")], handler: upload),
             Route(
                 method: .get, path: path, access: .needs(.executeTasks), operation: "read_conversation",

@@ -22,12 +22,12 @@ package struct FileRoutes: RouteGroup, RequestHandler {
     package var routes: [Route] {
         let task = QueryParameter(
             "task_id", "A task that has the file. A conversation token needs it for the files of a reply.",
-            Schemas.filled)
+            Schemas.string)
         return [
             Route(
                 method: .post, path: "/api/v1/files", access: .needs(.createTasks), operation: "create_file",
                 summary: "Store the request body as a file, which moves to the first task that names it.",
-                query: FileAccess.uploadQuery + [.customerOfFile, .teamOfCustomer], body: .stream,
+                query: FileAccess.uploadQuery + [.customerOfFile, .teamOfCustomer], body: .stream(mayBeEmpty: true),
                 responses: [.init(201, "The file's reference.", schema: "File")], handler: create),
             Route(
                 method: .get, path: "/api/v1/files/{file_id}", access: .needs(.readTasks), operation: "read_file",
