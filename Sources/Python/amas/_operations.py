@@ -8,7 +8,15 @@ from .client import Task
 
 @dataclass(frozen=True)
 class Selected:
-    """What has ended a `ctx.select`: a message with `topic`, `value` and `sent_by`, a child's `task`, or the time."""
+    """What has ended a `ctx.select`. The fields of the other kinds are None.
+
+    Attributes:
+        kind: Which of the three it was.
+        topic: The message's topic.
+        value: The message's value.
+        sent_by: The message's sender.
+        task: The finished child.
+    """
 
     kind: Literal["message", "child", "timeout"]
     topic: str | None = None

@@ -54,7 +54,12 @@ def _awaitable(
 
 
 class AsyncConversation:
-    """`Conversation` with coroutines."""
+    """`Conversation` with coroutines.
+
+    Attributes:
+        agent: Its agent's ID.
+        key: Its key.
+    """
 
     def __init__(self, blocking: Conversation) -> None:
         self.agent: str = blocking.agent
@@ -76,7 +81,15 @@ class AsyncConversation:
 
 
 class AsyncClient:
-    """`Client` with coroutines. Cancelling a call does not cancel its task, and a write may still take effect."""
+    """`Client` with coroutines. Cancelling a call does not cancel its task, and a write may still take effect.
+
+    Args:
+        url: One endpoint, a comma-separated list or a sequence. The default is AMAS_URL, or a running `amas dev`.
+        token: The key. The default is AMAS_TOKEN, or that of `amas dev`.
+        retry_seconds: How long a failed call is repeated, also on other endpoints, before it raises `Unavailable`.
+        tls: The default trusts the system's authorities.
+        minimal: Lets a task lack `output`, and the entry of `agent_results` that repeats `result`.
+    """
 
     def __init__(
         self,
@@ -132,15 +145,32 @@ class AsyncClient:
     def conversation(
         self, agent: str, key: str, *, team: str | None = None, user: str | None = None, customer: str | None = None
     ) -> AsyncConversation:
-        """`Client.conversation` with coroutines. It sends no request, and is not awaited."""
+        """`Client.conversation` with coroutines. It sends no request, and is not awaited.
+
+        Args:
+            agent: An agent with `conversation=True`.
+            key: Names the conversation, in 1 to 256 bytes.
+            team: The owner, if that is a team. The default owner is the caller.
+            user: The owner, if that is another user.
+            customer: Labels its messages, files and tokens. A conversation keeps its first label, and refuses another.
+        """
         return AsyncConversation(self._blocking.conversation(agent, key, team=team, user=user, customer=customer))
 
     def stream(self, task_id: str, offset: int = 0) -> AsyncStream:
-        """`Client.stream` for `async for`."""
+        """`Client.stream` for `async for`.
+
+        Args:
+            task_id: The task's ID.
+            offset: The offset of the first item to read.
+        """
         return self._blocking.astream(task_id, offset)
 
     async def events(self, task_id: str) -> AsyncIterator[dict[str, Any]]:
-        """`Client.events` for `async for`."""
+        """`Client.events` for `async for`.
+
+        Args:
+            task_id: The task's ID.
+        """
         events = self._blocking.events(task_id)
         while event := await _in_thread(lambda: next(events, None)):
             yield event

@@ -20,10 +20,14 @@ _RESERVED: re.Pattern[str] = re.compile(r"[\x00-\x1f/#:~\[\]]")
 
 @dataclass(frozen=True)
 class RetryPolicy:
-    """Calls a checkpoint's function up to `attempts` times, with the same idempotency key.
+    """Calls a checkpoint's function again after an error, with the same idempotency key.
 
-    The delay starts at `backoff_seconds` and doubles. `on` is an exception class, a tuple of them, or a predicate.
-    `NonRetryableError` and `RetryLater` are never retried.
+    Attributes:
+        attempts: The most calls within one attempt of the step.
+        backoff_seconds: The first delay, which doubles. Jitter adds up to 25%.
+        max_backoff_seconds: The longest delay.
+        on: The errors to retry: a class, a tuple of them, or a predicate. `NonRetryableError` and `RetryLater` are
+            never retried.
     """
 
     attempts: int = 3
@@ -54,22 +58,21 @@ class RetryPolicy:
 class Checkpoint:
     """Pass it to `ctx.step` or `ctx.astep` in place of the name.
 
-    `returns` is the type of the value, for a function without a return annotation, such as a lambda.
-
-    With a `key`, such as an order's ID, the name and the key alone identify the call, whatever its arguments and its
-    branch. An attempt can use each pair once.
-
-    Without a key, a call does not get what another version has stored for other arguments, because that may have been
-    another call. `may_change` says that it is the same one. Unlike a key, it can be added while tasks wait.
-
-    With `tool`, the task's trace has a span `execute_tool TOOL` for the call. It plays no part in a replay.
-
-    `read_only` declares that the function has no effect, apart from model calls and its own checkpoints. A backtest
-    calls no other function. It calls this one if it had called a model, has no record with these arguments, or
-    has other code around it than the record.
-
-    `once` is for an effect that takes no idempotency key. If an earlier attempt has started the function and has not
-    stored its outcome, the call raises `OutcomeUnknown`. The function's own exception is kept for later attempts.
+    Attributes:
+        name: The checkpoint's name.
+        retry: By default the function's error is raised at once.
+        returns: The type of the value, for a function without a return annotation, such as a lambda.
+        key: Such as an order's ID. The name and the key alone then identify the call, whatever its arguments and its
+            branch. An attempt can use each pair once.
+        may_change: Lets a call without a key get what another version has stored for other arguments. Unlike a key, it
+            can be added while tasks wait.
+        tool: Gives the call a span `execute_tool TOOL` in the task's trace. It plays no part in a replay.
+        read_only: The function has no effect, apart from model calls and its own checkpoints. A backtest calls no other
+            function. It calls this one if it had called a model, has no record with these arguments, or has other code
+            around it than the record.
+        once: For an effect that takes no idempotency key. If an earlier attempt has started the function and has not
+            stored its outcome, the call raises `OutcomeUnknown`. The function's own exception is kept for later
+            attempts.
     """
 
     name: str

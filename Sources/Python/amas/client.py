@@ -99,7 +99,11 @@ class Task(dict[str, Any]):
 
 
 class TaskFailed(Error):
-    """The task of `Client.run` or of an `ask` failed or was cancelled."""
+    """The task of `Client.run` or of an `ask` failed or was cancelled.
+
+    Args:
+        task: The finished task.
+    """
 
     def __init__(self, task: Task) -> None:
         super().__init__(task)
@@ -129,12 +133,14 @@ class Client(
     stored_data.Client,
     uploads.Client,
 ):
-    """Safe to share between threads.
+    """Submits and follows tasks. It is safe to share between threads.
 
-    `url` is one endpoint, a comma-separated list or a sequence; the default is AMAS_URL. `token` defaults to
-    AMAS_TOKEN. A call is repeated on other endpoints for `retry_seconds`, and then raises `Unavailable`.
-
-    With `minimal`, a task may lack `output` and the entry of `agent_results` that repeats `result`.
+    Args:
+        url: One endpoint, a comma-separated list or a sequence. The default is AMAS_URL, or a running `amas dev`.
+        token: The key. The default is AMAS_TOKEN, or that of `amas dev`.
+        retry_seconds: How long a failed call is repeated, also on other endpoints, before it raises `Unavailable`.
+        tls: The default trusts the system's authorities.
+        minimal: Lets a task lack `output`, and the entry of `agent_results` that repeats `result`.
     """
 
     def __enter__(self) -> "Client":
@@ -180,7 +186,17 @@ class Client(
         customer: str | None = None,
         **fields: object,
     ) -> Task:
-        """Submits a task as `submit` does, and waits for it. Raises `TaskFailed` unless it completes."""
+        """Submits a task as `submit` does, and waits for it. Raises `TaskFailed` unless it completes.
+
+        Args:
+            task_type: The agent or the type of task.
+            parameters: The agent's `ctx.parameters`.
+            files: As for `submit`.
+            timeout: Seconds until `TimeoutError`, which ends only the wait.
+            idempotency_key: With the same key, a later call returns the same task.
+            customer: As for `submit`.
+            fields: The other fields of POST /api/v1/tasks.
+        """
         deadline = time.monotonic() + timeout
         fields |= self._belongings(files, customer, fields.get("team"))
         task = self._submit(task_type, parameters, fields, idempotency_key, wait=_poll_seconds(deadline))
@@ -189,18 +205,33 @@ class Client(
     def conversation(
         self, agent: str, key: str, *, team: str | None = None, user: str | None = None, customer: str | None = None
     ) -> "Conversation":
-        """The caller's conversation with this key, or that of a team or another user. Its first message creates it.
+        """Returns a handle to a conversation, which its first message creates.
 
-        `customer` labels its messages, files and tokens. A conversation keeps its first label, and refuses another.
+        Args:
+            agent: An agent with `conversation=True`.
+            key: Names the conversation, in 1 to 256 bytes.
+            team: The owner, if that is a team. The default owner is the caller.
+            user: The owner, if that is another user.
+            customer: Labels its messages, files and tokens. A conversation keeps its first label, and refuses another.
         """
         return Conversation(self, agent, key, team, user, customer)
 
     def get(self, task_id: str) -> Task:
-        """Returns the task as it is now, without waiting for it to finish."""
+        """Returns the task as it is now, without waiting for it to finish.
+
+        Args:
+            task_id: The task's ID.
+        """
         return self._get(task_id, wait=0)
 
     def tasks(self, /, *, tags: Iterable[str] = (), limit: int = 100, **filters: object) -> list[Task]:
-        """The newest tasks that have all the `tags`. `filters` are those of GET /api/v1/tasks, such as `customer`."""
+        """The tasks that match all filters, newest first.
+
+        Args:
+            tags: A task must have all of them.
+            limit: The most tasks to return.
+            filters: Those of GET /api/v1/tasks, such as `status` or `customer`.
+        """
         query = {name: _query_text(value) for name, value in filters.items() if value is not None}
         if wanted := ",".join([tags] if isinstance(tags, str) else tags):
             query["tag"] = wanted
@@ -216,7 +247,12 @@ class Client(
         return tasks
 
     def wait(self, task_id: str, *, timeout: float = math.inf) -> Task:
-        """Returns the finished task, whatever its status. After a `TimeoutError` the task continues."""
+        """Returns the finished task, whatever its status.
+
+        Args:
+            task_id: The task's ID.
+            timeout: Seconds until `TimeoutError`, which ends only the wait.
+        """
         deadline = time.monotonic() + timeout
         while True:
             next_poll = time.monotonic() + SHORTEST_POLL_SECONDS
@@ -228,7 +264,12 @@ class Client(
             time.sleep(max(0, next_poll - time.monotonic()))
 
     def cancel(self, task_id: str, *, reason: str | None = None) -> Task:
-        """Requests the cancellation, and does not wait for it. A result that commits first takes precedence."""
+        """Requests the cancellation, and does not wait for it. A result that commits first takes precedence.
+
+        Args:
+            task_id: The task's ID.
+            reason: Stored with the cancellation.
+        """
         return self._control(task_id, "cancel", reason=reason)
 
     def approve(
@@ -242,17 +283,25 @@ class Client(
     ) -> Task:
         """Approves an approval request.
 
-        Pass the `request` that you have reviewed (see the task's progress), so that no later one is approved.
-        `budget_usd` replaces the amount of a request for a higher budget.
+        Args:
+            task_id: The task's ID.
+            request: The one that you have reviewed (see the task's progress), so that no later one is decided.
+            step: The step, if the plan has several.
+            reason: The agent gets it with the decision.
+            budget_usd: Replaces the amount of a request for a higher budget.
         """
         return self._control(task_id, "approve", request=request, step=step, reason=reason, budget_usd=budget_usd)
 
     def reject(
         self, task_id: str, *, request: str | None = None, step: str | None = None, reason: str | None = None
     ) -> Task:
-        """Rejects an approval request. Pass the `request` that you have reviewed, so that no later one is rejected.
+        """Rejects an approval request. `ctx.approval` then raises `Rejected`.
 
-        The agent gets `Rejected` with the `reason`. In a plan, `step` selects the step.
+        Args:
+            task_id: The task's ID.
+            request: The one that you have reviewed (see the task's progress), so that no later one is decided.
+            step: The step, if the plan has several.
+            reason: The agent gets it with the decision.
         """
         return self._control(task_id, "reject", request=request, step=step, reason=reason)
 
@@ -268,9 +317,13 @@ class Client(
     ) -> Task:
         """Continues a failed task or a dead letter from its checkpoints, with the same idempotency keys.
 
-        `from_checkpoint` discards that checkpoint and the later ones. In a plan, `step` says whose it is.
-        With `version`, it continues on the workers of that version. `budget_usd` is its new total budget.
-        `drop_messages` removes the messages with these journal IDs, and discards what followed a received one.
+        Args:
+            task_id: The task's ID.
+            from_checkpoint: Discards this checkpoint and the later ones.
+            step: That checkpoint's step, if the plan has several.
+            version: Continues on the workers of this version, without a dry replay.
+            budget_usd: The new total budget.
+            drop_messages: Removes the messages with these journal IDs, and discards what followed a received one.
         """
         dropped = [drop_messages] if isinstance(drop_messages, str) else list(drop_messages)
         return self._control(
@@ -286,9 +339,14 @@ class Client(
     def settle(
         self, task_id: str, checkpoint: str, *, happened: bool, value: object = None, step: str | None = None
     ) -> Task:
-        """Resumes a task that has failed with `outcome_unknown`, whose `error_details.subject` is the checkpoint.
+        """Resumes a task that has failed with `outcome_unknown`.
 
-        If the effect has `happened`, the checkpoint returns `value`. Otherwise its function runs again.
+        Args:
+            task_id: The task's ID.
+            checkpoint: The task's `error_details.subject`.
+            happened: Whether the effect took place. If not, the function runs again.
+            value: The JSON that the checkpoint returns if it has happened.
+            step: The step, if the plan has several.
         """
         settlement: dict[str, object] = {"checkpoint": checkpoint, "outcome": "happened" if happened else "run_again"}
         if value is not None:
@@ -300,7 +358,12 @@ class Client(
     ) -> dict[str, Any]:
         """Moves a waiting task to another version. Raises `APIError` with the code `diverged` if its dry replay does.
 
-        `force` skips the dry replay, and `dry_run` only returns its outcome.
+        Args:
+            task_id: The task's ID.
+            version: The new worker version.
+            step: The step, if the plan has several.
+            force: Skips the dry replay.
+            dry_run: Only returns the outcome of the dry replay.
         """
         body = encode({"version": version, "force": force, "dry_run": dry_run} | ({"step": step} if step else {}))
         retry = within(self._retry_seconds)
@@ -360,7 +423,12 @@ class Client(
 
 
 class Conversation(conversations.Conversation):
-    """A handle from `Client.conversation`. It holds no state, and is safe to share between threads."""
+    """A handle from `Client.conversation`. It holds no state, and is safe to share between threads.
+
+    Attributes:
+        agent: Its agent's ID.
+        key: Its key.
+    """
 
     _client: Client
 
@@ -403,6 +471,15 @@ class Conversation(conversations.Conversation):
         """Sends a message, and returns what the agent returns. Raises `TaskFailed` unless the turn completes.
 
         For a steered message that the running turn has taken, it returns that turn's result.
+
+        Args:
+            value: The agent's `ctx.message`.
+            files: As for `send`.
+            timeout: Seconds until `TimeoutError`, which ends only the wait.
+            if_busy: As for `send`.
+            context: The agent's `ctx.message_context`.
+            idempotency_key: With the same key, a later call waits for the same turn.
+            fields: A task's optional fields.
         """
         deadline = time.monotonic() + timeout
         message = self._message(files, context, {"value": value, "if_busy": if_busy, **fields})

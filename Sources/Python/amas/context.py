@@ -62,12 +62,43 @@ _CLOCK: RecordedAs = RecordedAs(
 
 @dataclass(frozen=True)
 class Approval:
+    """A granted approval request.
+
+    Attributes:
+        approved_by: Who has approved it.
+        reason: The reason that they gave, or empty.
+    """
+
     approved_by: str
     reason: str
 
 
 class Context(Opaque):
-    """One claim of one step of a task. The worker creates it."""
+    """What an agent's function receives for one attempt at one step of a task. The worker creates it.
+
+    Attributes:
+        version: The worker's version.
+        task_id: The task's ID.
+        parent_id: The ID of the task's parent.
+        step_id: The step's ID in the task's plan.
+        agent: The agent's ID.
+        attempt: Counts from 1, and also increases after a suspension or a resume.
+        title: The task's title.
+        description: The task's description.
+        task_type: The task's type.
+        target: The task's target, such as a URL or `upload:ID`.
+        created_by: Who has created the task.
+        customer: The application's label of the task or its conversation. The holder of a token cannot choose it.
+        parameters: The task's parameters.
+        inputs: The results of the steps and tasks that this step needs.
+        files: The files that came with the task, or with the message of a turn.
+        prompt: The agent's prompt, from its definition or from the code of the worker's version.
+        model: The agent's model, likewise.
+        deadline: The task's deadline in RFC 3339.
+        budget_left_usd: What was left of the task's budget when the attempt began.
+        traceparent: The W3C trace context, as the parent of your spans.
+        is_public: Whether this is a turn that conversation tokens may read.
+    """
 
     def __init__(self, lease: Lease, attempt: Attempt, executor: Executor) -> None:
         job = lease.job
@@ -89,7 +120,6 @@ class Context(Opaque):
         self.task_type: str = job["task_type"]
         self.target: str | None = job["target"]
         self.created_by: str = job["created_by"]
-        # The application's label of the task or of its conversation. The holder of a token cannot choose it.
         self.customer: str | None = job.get("customer")
         self.parameters: dict[str, Any] = restore_files(job["parameters"])
         self.inputs: dict[str, Any] = restore_files(job["inputs"])
@@ -98,7 +128,6 @@ class Context(Opaque):
         self.deadline: str | None = job["deadline"]
         self.budget_left_usd: float | None = job["budget_left_usd"]
         self.traceparent: str | None = job["traceparent"]
-        # Whether this is a turn that conversation tokens may read.
         self.is_public: bool = bool((job.get("conversation") or {}).get("public"))
         self._public_tools: PublicTools = PublicTools()
         # The tools of a framework, and the nodes of a graph, that a backtest may run.
@@ -108,7 +137,6 @@ class Context(Opaque):
         # The arguments by which a backtest finds the record of a tool's call.
         self._tool_keys: Mapping[str, Iterable[str]] = {}
         self._turn: Turn | None = Turn(attempt, executor) if job.get("conversation") else None
-        # The files that came with the task, or with the message of a turn.
         self.files: list[File] = self._turn.files if self._turn else [file_of(each) for each in job.get("files") or ()]
 
     @property
@@ -128,6 +156,7 @@ class Context(Opaque):
 
     @property
     def conversation_key(self) -> str:
+        """The key of this turn's conversation."""
         return self._require_turn().key
 
     @property
@@ -250,11 +279,19 @@ class Context(Opaque):
         return self._attempt.is_replaying(self._attempt.branch())
 
     def patched(self, name: str) -> bool:
-        """False while a replay is in the part that was stored without this call, and true from then on."""
+        """False while a replay is in the part that was stored without this call, and true from then on.
+
+        Args:
+            name: Names the change to the code.
+        """
         return self._patches.is_patched(name)
 
     def branch(self, name: Key) -> Scope:
-        """A `with` block whose calls are named `NAME:call`, and are found whichever task or thread runs it."""
+        """A `with` block whose calls are named `NAME:call`, and are found whichever task or thread runs it.
+
+        Args:
+            name: The same in every attempt. Two blocks of one name cannot run at once.
+        """
         return Scope(self._attempt, name)
 
     def now(self) -> datetime.datetime:
@@ -263,6 +300,7 @@ class Context(Opaque):
         return _as_time(self._steps.run(call, self._lease.transport.now))
 
     def anow(self) -> Coroutine[Any, Any, datetime.datetime]:
+        """`now` for `await`."""
         call = self._begin_now()
 
         async def run() -> datetime.datetime:
@@ -274,6 +312,9 @@ class Context(Opaque):
         """Like `time.sleep`, but raises `Interrupted` as soon as the lease ends. It holds the slot; see `delay`.
 
         Inside a checkpoint it also raises `Cancelled`. A backtest skips it outside of checkpoints.
+
+        Args:
+            seconds: How long it sleeps.
         """
         if self._backtest and not self._attempt.branch().level.call:
             seconds = min(seconds, POLL_SECONDS)
@@ -287,7 +328,12 @@ class Context(Opaque):
         self._attempt.check()
 
     def progress(self, percent: float, message: str = "") -> None:
-        """Does not block: the next heartbeat carries the latest report."""
+        """Reports the step's progress. It does not block: the next heartbeat carries the latest report.
+
+        Args:
+            percent: From 0 to 100.
+            message: Cut to 500 bytes.
+        """
         text = {"message": clean(message, PROGRESS_BYTES)} if message else {}
         if not self._lease.is_dry:
             self._lease.progress = {"percent": int(max(0, min(100, percent))), **text}
@@ -296,24 +342,40 @@ class Context(Opaque):
         """Adds a JSON value to the task's stream. Outside an event loop, it waits if the cluster is far behind.
 
         A replay does not repeat the items of finished work, and a new attempt discards the others.
+
+        Args:
+            value: Any JSON. Chats show a string as text of the reply.
         """
         while self._attempt.stream.is_backlogged and not is_on_event_loop():
             self._lease.ended.wait(POLL_SECONDS)
         self._attempt.stream.emit(value)
 
     async def aemit(self, value: object) -> None:
-        """`emit` for an async agent that may produce items faster than the cluster accepts them."""
+        """`emit` for an async agent that may produce items faster than the cluster accepts them.
+
+        Args:
+            value: Any JSON. Chats show a string as text of the reply.
+        """
         while self._attempt.stream.is_backlogged:
             await asyncio.sleep(POLL_SECONDS)
         self._attempt.stream.emit(value)
 
     def emit_reasoning(self, text: str) -> None:
-        """Emits a piece of text that chats show as reasoning. Consecutive pieces form one block."""
+        """Emits a piece of text that chats show as reasoning. Consecutive pieces form one block.
+
+        Args:
+            text: The next piece.
+        """
         for item in chat_items.reasoning(text):
             self.emit(item)
 
     def emit_source(self, url: str, title: str | None = None) -> None:
-        """Emits a link that chats show as a source of the reply."""
+        """Emits a link that chats show as a source of the reply.
+
+        Args:
+            url: Chats show it only if it starts with `http://`, `https://` or `/`.
+            title: The link's text.
+        """
         self.emit(chat_items.source(url, title))
 
     def emit_data(self, name: str, value: object, id: str | None = None) -> None:
@@ -344,7 +406,13 @@ class Context(Opaque):
     def tool_call(
         self, name: str, arguments: object = None, *, public: bool = False
     ) -> AbstractContextManager[ToolCall]:
-        """A `with` block that chats show as a tool call: its name, and with `public` its arguments and `result`."""
+        """A `with` block that chats show as a tool call. It is not a checkpoint. Set `result` on its value.
+
+        Args:
+            name: The tool's name.
+            arguments: The call's arguments.
+            public: Chats also show the arguments and the result.
+        """
         return describing(self.emit, self._attempt.branch(), name, arguments, public)
 
     def step(
@@ -359,6 +427,12 @@ class Context(Opaque):
 
         Either way the value has been through JSON: a tuple of JSON values comes back as a list, and a value that JSON
         cannot represent comes back as the type that the function's return annotation names.
+
+        Args:
+            name: The checkpoint's name, or a `Checkpoint` with options.
+            function: It can run again if its worker dies, unless the checkpoint has `once`.
+            args: Passed to the function.
+            kwargs: Passed to the function.
         """
         call = self._begin(name, function, args, kwargs)
         return cast(Value, self._steps.run(call, functools.partial(function, *args, **kwargs)))
@@ -371,7 +445,14 @@ class Context(Opaque):
         *args: Arguments.args,
         **kwargs: Arguments.kwargs,
     ) -> Coroutine[Any, Any, Value]:
-        """`step` for an async function."""
+        """`step` for an async function.
+
+        Args:
+            name: The checkpoint's name, or a `Checkpoint` with options.
+            function: It can run again if its worker dies, unless the checkpoint has `once`.
+            args: Passed to the function.
+            kwargs: Passed to the function.
+        """
         # Counted in the order of the calls, not in that of the event loop.
         call = self._begin(name, function, args, kwargs)
         return cast(
@@ -382,6 +463,10 @@ class Context(Opaque):
         """Runs each function as a branch in a thread. Stores the key and the value or error of the first that ends.
 
         A replay runs none of them. The others give up their waits and make no further call, but nothing is undone.
+
+        Args:
+            name: The checkpoint's name, or a `Checkpoint` with options.
+            contestants: Functions without arguments, by the key that `Winner` reports.
         """
         if is_on_event_loop():
             raise NonRetryableError("ctx.race would block the event loop; use await ctx.arace(...)")
@@ -392,7 +477,12 @@ class Context(Opaque):
     def arace(
         self, name: str | Checkpoint, contestants: Mapping[str, Callable[[], Awaitable[object]]], /
     ) -> Coroutine[Any, Any, Winner]:
-        """`race` for async functions. The losers are cancelled."""
+        """`race` for async functions. The losers are cancelled.
+
+        Args:
+            name: The checkpoint's name, or a `Checkpoint` with options.
+            contestants: Functions without arguments, by the key that `Winner` reports.
+        """
         race = self._new_race(name, contestants)
         call = self._begin(race.options, race.run_async, race.keys, {})
 
@@ -411,11 +501,17 @@ class Context(Opaque):
         catch_rejection: bool = False,
         public: bool = False,
     ) -> Approval:
-        """Returns if a user has approved this request with these details.
+        """Returns if a user has approved this request with these details. Prefer `approval`.
 
         Otherwise it raises `Interrupted` and frees the slot. After the approval, the agent runs again from its start.
-        A rejection or the timeout fails the step, or with `catch_rejection` raises `Rejected`.
-        With `public`, the holder of a conversation token sees the request of a public turn, and may decide it.
+
+        Args:
+            name: Names the request.
+            subject: What the user reads. The default is the name.
+            details: JSON that the user sees. A decision holds only for equal details.
+            timeout: Seconds, a `timedelta` or a `datetime` with a time zone. By default there is none.
+            catch_rejection: A rejection or the timeout raises `Rejected`, instead of failing the step.
+            public: In a public turn, the holder of a conversation token sees the request, and may decide it.
         """
         terms: dict[str, object] = {"return_rejection": True} if catch_rejection else {}
         if public:
@@ -434,7 +530,15 @@ class Context(Opaque):
         timeout: When | None = None,
         public: bool = False,
     ) -> Approval:
-        """Waits for a user's decision while the other branches go on. A rejection or the timeout raises `Rejected`."""
+        """Waits for a user's decision while the other branches go on. A rejection or the timeout raises `Rejected`.
+
+        Args:
+            name: Names the request.
+            subject: What the user reads. The default is the name.
+            details: JSON that the user sees. A decision holds only for equal details.
+            timeout: Seconds, a `timedelta` or a `datetime` with a time zone. By default there is none.
+            public: In a public turn, the holder of a conversation token sees the request, and may decide it.
+        """
         return self._operations.run(operations.approval(name, subject, details, timeout, public, Approval), _caller(1))
 
     def aapproval(
@@ -446,34 +550,74 @@ class Context(Opaque):
         timeout: When | None = None,
         public: bool = False,
     ) -> Coroutine[Any, Any, Approval]:
-        """If it is cancelled, the request is withdrawn."""
+        """`approval` for `await`. If it is cancelled, the request is withdrawn.
+
+        Args:
+            name: Names the request.
+            subject: What the user reads. The default is the name.
+            details: JSON that the user sees. A decision holds only for equal details.
+            timeout: Seconds, a `timedelta` or a `datetime` with a time zone. By default there is none.
+            public: In a public turn, the holder of a conversation token sees the request, and may decide it.
+        """
         operation = operations.approval(name, subject, details, timeout, public, Approval)
         return self._operations.run_async(operation, _caller(1))
 
     def delay(self, when: When, /) -> None:
-        """Waits durably and without a slot: for seconds or a `timedelta`, or until a `datetime` with a time zone."""
+        """Waits durably and without a slot, for up to 366 days.
+
+        Args:
+            when: Seconds, a `timedelta` or a `datetime` with a time zone.
+        """
         self._operations.run(operations.delay(when), _caller(1))
 
     def adelay(self, when: When, /) -> Coroutine[Any, Any, None]:
+        """`delay` for `await`.
+
+        Args:
+            when: Seconds, a `timedelta` or a `datetime` with a time zone.
+        """
         return self._operations.run_async(operations.delay(when), _caller(1))
 
     def receive(self, topic: str, timeout: When | None = None) -> Any:
-        """Returns the value of the topic's next message, or None after the timeout."""
+        """Returns the value of the topic's next message, or None after the timeout.
+
+        Args:
+            topic: The topic that the sender names.
+            timeout: Seconds, a `timedelta` or a `datetime` with a time zone. By default there is none.
+        """
         return self._operations.run(operations.receive(topic, timeout), _caller(1))
 
     def areceive(self, topic: str, timeout: When | None = None) -> Coroutine[Any, Any, Any]:
-        """If it is cancelled, the message stays for the next call."""
+        """`receive` for `await`. If it is cancelled, the message stays for the next call.
+
+        Args:
+            topic: The topic that the sender names.
+            timeout: Seconds, a `timedelta` or a `datetime` with a time zone. By default there is none.
+        """
         return self._operations.run_async(operations.receive(topic, timeout), _caller(1))
 
     def select(
         self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
     ) -> Selected:
-        """Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout."""
+        """Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout.
+
+        Args:
+            topics: Up to 32 topics.
+            children: IDs from `spawn`.
+            timeout: Seconds, a `timedelta` or a `datetime` with a time zone. By default there is none.
+        """
         return self._operations.run(operations.select(topics, children, timeout), _caller(1))
 
     def aselect(
         self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
     ) -> Coroutine[Any, Any, Selected]:
+        """`select` for `await`.
+
+        Args:
+            topics: Up to 32 topics.
+            children: IDs from `spawn`.
+            timeout: Seconds, a `timedelta` or a `datetime` with a time zone. By default there is none.
+        """
         return self._operations.run_async(operations.select(topics, children, timeout), _caller(1))
 
     def spawn(
@@ -485,9 +629,14 @@ class Context(Opaque):
         files: Iterable[Attachment] | None = None,
         **fields: object,
     ) -> str:
-        """Starts a child task once, and returns its ID. `fields` are those of POST /api/v1/tasks.
+        """Starts a child task once, and returns its ID.
 
-        A detached child is not cancelled with this task. `files` are as for `Client.submit`.
+        Args:
+            task_type: An agent of this queue, or one of this agent's `child_task_types`.
+            parameters: The child's `ctx.parameters`.
+            detached: The child is not cancelled with this task.
+            files: As for `Client.submit`.
+            fields: Fields of POST /api/v1/tasks, such as `title` or `deadline_seconds`.
         """
         return self._operations.run(operations.spawn(task_type, parameters, detached, files, fields), _caller(1))
 
@@ -500,6 +649,15 @@ class Context(Opaque):
         files: Iterable[Attachment] | None = None,
         **fields: object,
     ) -> Coroutine[Any, Any, str]:
+        """`spawn` for `await`.
+
+        Args:
+            task_type: An agent of this queue, or one of this agent's `child_task_types`.
+            parameters: The child's `ctx.parameters`.
+            detached: The child is not cancelled with this task.
+            files: As for `Client.submit`.
+            fields: Fields of POST /api/v1/tasks, such as `title` or `deadline_seconds`.
+        """
         return self._operations.run_async(operations.spawn(task_type, parameters, detached, files, fields), _caller(1))
 
     def send_to_conversation(
@@ -507,27 +665,59 @@ class Context(Opaque):
     ) -> str:
         """In a descendant of a turn, sends a message to that conversation once, and returns the new turn's ID.
 
-        The turn is a detached child of this task. `files` are as for `Client.submit`.
+        The turn is a detached child of this task.
+
+        Args:
+            value: The turn's `ctx.message`.
+            files: As for `Client.submit`.
+            fields: `public`, `title`, `tags`, `priority`, `budget_usd`, `deadline_seconds`, `on_deadline` and
+                `max_attempts`.
         """
         return self._operations.run(operations.send_to_conversation(value, files, fields), _caller(1))
 
     def asend_to_conversation(
         self, value: object, *, files: Iterable[Attachment] | None = None, **fields: object
     ) -> Coroutine[Any, Any, str]:
+        """`send_to_conversation` for `await`.
+
+        Args:
+            value: The turn's `ctx.message`.
+            files: As for `Client.submit`.
+            fields: `public`, `title`, `tags`, `priority`, `budget_usd`, `deadline_seconds`, `on_deadline` and
+                `max_attempts`.
+        """
         return self._operations.run_async(operations.send_to_conversation(value, files, fields), _caller(1))
 
     def cancel(self, child: str) -> None:
-        """Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does."""
+        """Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does.
+
+        Args:
+            child: An ID from `spawn`.
+        """
         self._operations.run(operations.cancel(child), _caller(1))
 
     def acancel(self, child: str) -> Coroutine[Any, Any, None]:
+        """`cancel` for `await`.
+
+        Args:
+            child: An ID from `spawn`.
+        """
         return self._operations.run_async(operations.cancel(child), _caller(1))
 
     def join(self, children: Iterable[str]) -> list[Task]:
-        """Waits until all the children have finished, and returns them in this order, whatever their status."""
+        """Waits until all the children have finished, and returns them in this order, whatever their status.
+
+        Args:
+            children: IDs from `spawn`.
+        """
         return self._operations.run(operations.join(children), _caller(1))
 
     def ajoin(self, children: Iterable[str]) -> Coroutine[Any, Any, list[Task]]:
+        """`join` for `await`.
+
+        Args:
+            children: IDs from `spawn`.
+        """
         return self._operations.run_async(operations.join(children), _caller(1))
 
     def create_file(self, source: Source, *, name: str | None = None, media_type: str | None = None) -> File:
@@ -544,7 +734,13 @@ class Context(Opaque):
         return self._files.create(new_file(source, name, media_type))
 
     async def acreate_file(self, source: Source, *, name: str | None = None, media_type: str | None = None) -> File:
-        """`create_file` without blocking the event loop."""
+        """`create_file` without blocking the event loop.
+
+        Args:
+            source: A path, which is streamed, or bytes.
+            name: The default is that of the path. Bytes need one.
+            media_type: The default follows from the first bytes or the name.
+        """
         return await asyncio.to_thread(self._files.create, new_file(source, name, media_type))
 
     def download(self, file: File) -> bytes:
@@ -556,13 +752,22 @@ class Context(Opaque):
         return read_from(self._files, file)
 
     def read_upload(self, upload: str | None = None) -> bytes:
-        """The bytes of an `upload:ID` in the task's target or parameters. The default is the target."""
+        """Downloads an upload, and checks its digest.
+
+        Args:
+            upload: An `upload:ID` in the task's target or parameters. The default is the target.
+        """
         buffer = io.BytesIO()
         self._files.download_upload(self._upload_or_target(upload), buffer)
         return buffer.getvalue()
 
     def download_upload(self, path: str | os.PathLike[str], upload: str | None = None) -> Path:
-        """Like `read_upload`, but streams to a file, which appears only when its digest has been checked."""
+        """Like `read_upload`, but streams to a file, which appears only when its digest has been checked.
+
+        Args:
+            path: The file to create or replace.
+            upload: An `upload:ID` in the task's target or parameters. The default is the target.
+        """
         download = functools.partial(self._files.download_upload, self._upload_or_target(upload))
         return write_atomically(Path(path), download)
 

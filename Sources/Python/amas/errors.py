@@ -12,7 +12,13 @@ class Unavailable(Error):
 
 
 class APIError(Error):
-    """An error response. Match on `code`, such as `not_found`; `problem` is the whole RFC 9457 document."""
+    """An error response.
+
+    Attributes:
+        status: The HTTP status.
+        problem: The whole RFC 9457 document.
+        code: What to match on, such as `not_found`.
+    """
 
     def __init__(self, status: int, problem: dict[str, Any]) -> None:
         super().__init__(status, problem)
@@ -26,7 +32,13 @@ class APIError(Error):
 
 
 class AccessDenied(APIError):
-    """The key is invalid (401) or lacks a permission (403)."""
+    """The key is invalid (401) or lacks a permission (403).
+
+    Attributes:
+        status: The HTTP status.
+        problem: The whole RFC 9457 document.
+        code: As in `APIError`.
+    """
 
     def __str__(self) -> str:
         return super().__str__() + (" (check the key in AMAS_TOKEN)" if self.status == 401 else "")
@@ -39,7 +51,9 @@ class NonRetryableError(Exception):
 class RetryLater(Exception):
     """Raise it in an agent to set the delay before the next attempt. It counts as a failure.
 
-    `seconds` may also be text or a `timedelta`. If it is no duration, the default backoff applies.
+    Args:
+        message: The attempt's error message.
+        seconds: The delay. It may also be text or a `timedelta`. If it is no duration, the default backoff applies.
     """
 
     def __init__(self, message: str, seconds: float) -> None:
@@ -48,7 +62,14 @@ class RetryLater(Exception):
 
 
 class Rejected(NonRetryableError):
-    """An approval request was rejected or has timed out. Uncaught, it fails the step."""
+    """An approval request was rejected or has timed out. Uncaught, it fails the step.
+
+    Attributes:
+        request: The request's name.
+        rejected_by: Who has rejected it. None after the timeout.
+        reason: The reason that they gave, or empty.
+        timed_out: Whether the timeout has passed without a decision.
+    """
 
     def __init__(self, request: str, rejected_by: str | None, reason: str, timed_out: bool) -> None:
         super().__init__(request, rejected_by, reason, timed_out)
@@ -68,6 +89,9 @@ class OutcomeUnknown(NonRetryableError):
     """The function of a checkpoint with `once` had started, but its outcome is not stored. It is not called again.
 
     Catch it to check with the receiver. Uncaught, it fails the step until a user settles it.
+
+    Attributes:
+        checkpoint: The checkpoint's name.
     """
 
     def __init__(self, checkpoint: str) -> None:

@@ -40,7 +40,14 @@ _OUTCOMES: dict[str, str] = {
 
 @dataclass(frozen=True)
 class Result:
-    """Return it in place of a plain value to add a summary, a Markdown report, or a quality from 0 to 1."""
+    """Return it in place of a plain value to add a report.
+
+    Attributes:
+        data: The value, which becomes the task's `data`.
+        summary: A short description of the result.
+        output: A report in Markdown.
+        quality: The agent's own rating, from 0 to 1. None counts as 1.
+    """
 
     data: object = None
     summary: str | None = None

@@ -14,10 +14,15 @@ Pages = Generator[dict[str, Any], None, None]
 
 @dataclass(frozen=True, slots=True)
 class StreamItem:
-    """An emitted value, or a marker. The value of a marker is the empty string.
+    """An emitted value, or a marker.
 
-    A `discard` withdraws the earlier items of its `part`. `restarted` withdraws all earlier items, and `truncated` says
-    that the items before its offset are no longer kept.
+    Attributes:
+        offset: Its position in the stream.
+        value: The emitted JSON. For a marker it is the empty string.
+        kind: `discard` withdraws the earlier items of its `part`, and `restarted` all earlier items. `truncated` says
+            that the items before its offset are no longer kept.
+        part: Groups the items that a `discard` withdraws together.
+        step: The step that has emitted it.
     """
 
     offset: int
@@ -28,7 +33,12 @@ class StreamItem:
 
 
 class Transcript:
-    """The values of a stream so far, with its markers applied."""
+    """The values of a stream so far, with its markers applied.
+
+    Attributes:
+        items: The items that no marker has withdrawn. The constructor adds those that it gets.
+        is_truncated: Whether the start of the stream is no longer kept.
+    """
 
     def __init__(self, items: Iterable[StreamItem] = ()) -> None:
         self.items: list[StreamItem] = []
@@ -37,6 +47,11 @@ class Transcript:
             self.add(item)
 
     def add(self, item: StreamItem) -> None:
+        """Keeps a value, or applies a marker.
+
+        Args:
+            item: The stream's next item.
+        """
         if item.kind == "value":
             self.items.append(item)
         elif item.kind == "discard":
@@ -47,6 +62,7 @@ class Transcript:
 
     @property
     def values(self) -> list[Any]:
+        """The values of `items`."""
         return [item.value for item in self.items]
 
     @property
@@ -77,7 +93,11 @@ class _Reader:
 
 
 class Stream(_Reader):
-    """Yields items until the task finishes."""
+    """Yields items until the task finishes.
+
+    Attributes:
+        status: The task's final status, once the last page has arrived.
+    """
 
     def __iter__(self) -> "Stream":
         return self
@@ -97,11 +117,16 @@ class Stream(_Reader):
         return _whole(self).text
 
     def close(self) -> None:
+        """Closes the connection."""
         self._pages.close()
 
 
 class AsyncStream(_Reader):
-    """`Stream` for `async for`. It reads in a thread of its own."""
+    """`Stream` for `async for`. It reads in a thread of its own.
+
+    Attributes:
+        status: The task's final status, once the last page has arrived.
+    """
 
     def __init__(self, pages: Pages) -> None:
         super().__init__(pages)
@@ -118,12 +143,15 @@ class AsyncStream(_Reader):
         return self._items.popleft()
 
     async def values(self) -> list[Any]:
+        """`Stream.values` for `await`."""
         return _whole([item async for item in self]).values
 
     async def text(self) -> str:
+        """`Stream.text` for `await`."""
         return _whole([item async for item in self]).text
 
     async def aclose(self) -> None:
+        """Closes the connection."""
         await asyncio.wrap_future(self._thread.submit(self._pages.close))
 
 

@@ -49,11 +49,22 @@ VERSION: re.Pattern[str] = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+:@/-]{0,127}")
 
 
 class Worker:
-    """Runs the agents that `agent` registers, up to `slots` steps at once. `url`, `token` and `tls` as in `Client`.
+    """Runs the agents that `agent` registers.
 
-    `version` names the worker's code; the default is AMAS_VERSION. A step stays with the version that first claims it.
-    With `backtests="only"` it runs nothing else, and so needs no production credentials; "never" is the reverse.
-    With `run_ahead`, an agent waits for the commit of a read-only checkpoint only when something depends on it.
+    Args:
+        queue: The queue whose steps it claims.
+        version: Names its code. The default is AMAS_VERSION. A step stays with the version that first claims it.
+        backtests: With "only" it runs nothing else, and so needs no production credentials; "never" is the reverse.
+        run_ahead: An agent waits for the commit of a read-only checkpoint only when something depends on it.
+        slots: How many steps run at once, at most 1,024.
+        lease_seconds: How long a silent worker keeps its steps, at least 3.
+        grace_seconds: How long running steps may take at shutdown.
+        settle_seconds: How long an approval request or a failure waits for the checkpoints that run beside it.
+        idle_seconds: How long a waiting agent stays in memory.
+        name: Shown in `amas workers`. The default has the host and the process ID.
+        url: As for `Client`.
+        token: As for `Client`.
+        tls: As for `Client`.
     """
 
     def __init__(
@@ -141,27 +152,34 @@ class Worker:
     ) -> Callable[[Agent], Agent]: ...
 
     def agent(self, first: Any = None, /, **definition: object) -> Any:
-        """Registers a sync or async function as an agent, by default under the function's name.
+        """Registers a sync or async function as an agent: `@worker.agent`, or `@worker.agent("ID", ...)`.
 
-        `definition` has further fields of POST /api/v1/agents, used if the agent does not exist yet. If it exists and
-        lacks `replay_model_calls`, `child_task_types`, `conversation_agents` or `cancel_grace_seconds`, it does not
-        run. Other differences are warnings. A worker with a version uses its own `prompt` and `model`, unless an
-        operator has overridden them.
+        An existing agent is never changed. If it lacks `conversation`, `replay_model_calls`, `child_task_types`,
+        `conversation_agents` or `cancel_grace_seconds`, it does not run. Other differences are warnings. A worker with
+        a version uses its own `prompt` and `model`, unless an operator has overridden them.
 
-        With `conversation=True`, each of its tasks is one turn of a conversation; see `Client.conversation`.
-        The holder of a conversation token sees the arguments and results of a framework's tools in `public_tools`,
-        and decides the approvals of those in `public_approvals`.
+        Args:
+            first: The function, or the agent's ID: 1 to 64 of a-z, 0-9 and `_`. The default ID is the function's name.
+            definition: The options below, which are off or empty by default, and further fields of POST /api/v1/agents,
+                such as `prompt` and `model`.
 
-        `ctx.conversation` reaches the conversations of the agents in `conversation_agents`.
-
-        With `directory=True` or an `amas.Directory`, it has `ctx.directory`.
-
-        A framework's tools in `once_tools` never run twice; see `Checkpoint`.
-
-        With `record_days`, the cluster keeps its completed tasks that long for backtests. A backtest may run the
-        framework's tools in `read_only_tools`, and the LangGraph nodes in `read_only_nodes`. `gateway_only` declares
-        that every model call uses `ctx.base_url`; without it, a checkpoint that does not run may hide a change.
-        `tool_keys` names the arguments that identify a tool's call, so that a run goes on if only others differ.
+        Keyword Args:
+            conversation (bool): Each task is one turn of a conversation; see `Client.conversation`.
+            conversation_agents (Sequence[str]): The agents whose conversations `ctx.conversation` reaches.
+            directory (bool | Directory): Gives it `ctx.directory`.
+            public_tools (Sequence[str]): A framework's tools whose arguments and results a conversation token sees.
+            public_approvals (Sequence[str]): A framework's tools whose approvals a conversation token decides.
+            replay_model_calls (bool): Stores the responses from `ctx.base_url`, so that model calls need no checkpoint.
+            record_days (int): How long the cluster keeps its completed tasks for backtests, at most 365.
+            gateway_only (bool): Declares that every model call uses `ctx.base_url`. Without it, a checkpoint that a
+                backtest does not run may hide a change.
+            read_only_tools (Sequence[str]): A framework's tools that a backtest may run.
+            read_only_nodes (Sequence[str]): The LangGraph nodes that a backtest may run.
+            once_tools (Sequence[str]): A framework's tools that never run twice; see `Checkpoint`.
+            tool_keys (Mapping[str, Sequence[str]]): For each tool, the arguments that identify its call, so that a
+                backtest goes on if only others differ.
+            child_task_types (Sequence[str]): The types of its children, besides the agents of its queue.
+            cancel_grace_seconds (int): How long it may compensate after a cancellation, at most 3,600.
         """
         definitions.validate(definition)
 

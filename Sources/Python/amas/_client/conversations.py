@@ -62,9 +62,12 @@ class Conversation:
         return dict(restore_files(agents_part(self._read("").get("state") or {}), self._client._files))
 
     def history(self, last: int | None = None) -> list[Any]:
-        """The JSON of all items or of the `last` ones, oldest first. It is empty if the conversation does not exist.
+        """The JSON of the items, oldest first. It is empty if the conversation does not exist.
 
         An item that has moved to a file is not redacted, so without the permission `queue:work` it stays a wrapper.
+
+        Args:
+            last: Returns only this many of the newest. The default is all.
         """
         if last is not None and last < 0:
             raise ValueError(f"last is {last}; it must be at least 0")
@@ -108,10 +111,14 @@ class Conversation:
     def token(
         self, /, seconds: int = 3_600, *, steer: bool = False, customer: str | None = None, **limits: float
     ) -> str:
-        """Creates a token with which a web page uses this conversation. `limits` are such as `budget_usd`.
+        """Creates a token with which a web page uses this conversation.
 
-        The token can upload only with the limit `file_megabytes`, which is the sum of its files. With `steer`,
-        its holder may send with `if_busy="steer"`. `customer` takes the place of the handle's.
+        Args:
+            seconds: Its lifetime, at most 86,400.
+            steer: Lets its holder send with `if_busy="steer"`.
+            customer: Takes the place of the handle's.
+            limits: With their defaults: `budget_usd` (1), `messages` (200), `messages_per_minute` (20), `message_bytes`
+                (16,384), `queued_turns` (4), `connections` (8), and `file_megabytes` (0) for its uploads in sum.
         """
         fields = {**self._label, **customer_field(customer), **({"steer": steer} if steer else {}), **limits}
         return str(self._post_name("/auth/conversation-tokens", seconds=seconds, **fields)["token"])

@@ -23,7 +23,11 @@ ITEMS_IDLE_SECONDS: float = 7
 
 class Client(base.Client):
     def events(self, task_id: str) -> Iterator[dict[str, Any]]:
-        """Yields the task's events from its first to its last. A broken stream resumes where it stopped."""
+        """Yields the task's events from its first to its last. A broken stream resumes where it stopped.
+
+        Args:
+            task_id: The task's ID.
+        """
         headers, name = {"Accept": "text/event-stream"}, ""
         while True:
             path, retry = f"{task_path(task_id)}/events?consistency=strong", within(self._retry_seconds)
@@ -44,11 +48,21 @@ class Client(base.Client):
             time.sleep(SHORTEST_POLL_SECONDS)
 
     def stream(self, task_id: str, offset: int = 0) -> Stream:
-        """What the task's agents emit, from this offset until the task finishes. It reconnects by itself."""
+        """What the task's agents emit, until the task finishes. It reconnects by itself.
+
+        Args:
+            task_id: The task's ID.
+            offset: The offset of the first item to read.
+        """
         return Stream(self._pages(task_id, offset))
 
     def astream(self, task_id: str, offset: int = 0) -> AsyncStream:
-        """`stream` for `async for`."""
+        """`stream` for `async for`.
+
+        Args:
+            task_id: The task's ID.
+            offset: The offset of the first item to read.
+        """
         return AsyncStream(self._pages(task_id, offset))
 
     def _pages(self, task_id: str, offset: int) -> Pages:

@@ -20,7 +20,11 @@ class Client(base.Client):
     ) -> str:
         """Uploads a file or bytes, and returns `upload:ID` for a task's `target`.
 
-        With `customer`, it is erased with that customer of the caller, or of `team`.
+        Args:
+            source: A path or bytes.
+            name: The default is that of the path. Bytes need one.
+            customer: The upload is erased with this customer.
+            team: The owner of that label. The default is the caller.
         """
         body = source if isinstance(source, bytes) else Path(source)
         if isinstance(body, Path):

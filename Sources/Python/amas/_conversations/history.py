@@ -83,11 +83,19 @@ class History(Opaque, Sequence[Any]):
             yield from reversed(self[max(0, end - REVERSED_PAGE_ITEMS) : end])
 
     def last(self, count: int) -> list[Any]:
-        """The newest items, oldest first."""
+        """The newest items, oldest first.
+
+        Args:
+            count: The most items to return.
+        """
         return self._read(self._tail(count))
 
     async def alast(self, count: int) -> list[Any]:
-        """`last` without blocking the event loop."""
+        """`last` without blocking the event loop.
+
+        Args:
+            count: The most items to return.
+        """
         indexes = self._tail(count)
         if self._missing(indexes) or self._missing_files(indexes):
             with Inside(None):
@@ -96,13 +104,27 @@ class History(Opaque, Sequence[Any]):
         return self.last(count)
 
     def append(self, item: object) -> None:
+        """Adds an item at the end.
+
+        Args:
+            item: It is copied.
+        """
         self.extend([item])
 
     def extend(self, items: Iterable[object]) -> None:
+        """Adds items at the end.
+
+        Args:
+            items: Oldest first.
+        """
         self._added.extend(self._encode(items))
 
     def replace(self, items: Iterable[object]) -> None:
-        """Makes these items the whole history, for example a summary and the newest ones."""
+        """Makes these items the whole history, for example a summary and the newest ones.
+
+        Args:
+            items: Oldest first.
+        """
         encoded = self._encode(items)
         for index, item in enumerate(map(json.loads, encoded)):
             if isinstance(item, dict) and item.get(POSITION, index) != index:
@@ -115,6 +137,7 @@ class History(Opaque, Sequence[Any]):
         self._is_replaced = True
 
     def clear(self) -> None:
+        """Removes all items."""
         self.replace([])
         self._times_cleared += 1
 

@@ -23,6 +23,10 @@ class OtherConversation(Opaque):
     """A handle from `Context.conversation`. It holds no state, and may be used inside checkpoints and tools.
 
     A conversation that the task may not reach raises `NonRetryableError` in each method.
+
+    Attributes:
+        agent: Its agent's ID.
+        key: Its key.
     """
 
     def __init__(self, calls: Operations, agent: str, key: str, shared: bool) -> None:
@@ -58,7 +62,13 @@ class OtherConversation(Opaque):
     def asend(
         self, /, value: object, *, files: Iterable[Attachment] | None = None, **fields: object
     ) -> Coroutine[Any, Any, str]:
-        """`send` for `await`."""
+        """`send` for `await`.
+
+        Args:
+            value: The other agent's `ctx.message`.
+            files: Its `ctx.files`, as for `Client.submit`.
+            fields: As for `Context.send_to_conversation`.
+        """
         operation = operations.send_to_conversation(value, files, fields, self._address)
         return self._operations.run_async(operation, _caller())
 
@@ -73,7 +83,14 @@ class OtherConversation(Opaque):
     ) -> Any:
         """Sends a message as `send` does, waits without a slot, and returns what the other agent returns.
 
-        It raises `TaskFailed` unless the turn completes. After `timeout` it raises `TimeoutError`; the turn goes on.
+        It raises `TaskFailed` unless the turn completes.
+
+        Args:
+            value: The other agent's `ctx.message`.
+            files: Its `ctx.files`, as for `Client.submit`.
+            timeout: Seconds (300 by default), a `timedelta` or a `datetime`. It then raises `TimeoutError`, and the
+                turn goes on.
+            fields: As for `Context.send_to_conversation`.
         """
         if is_on_event_loop():
             raise NonRetryableError("ask would block the event loop; use await conversation.aask(...)")
@@ -88,7 +105,15 @@ class OtherConversation(Opaque):
         timeout: When = ASK_SECONDS,
         **fields: object,
     ) -> Coroutine[Any, Any, Any]:
-        """`ask` for `await`."""
+        """`ask` for `await`.
+
+        Args:
+            value: The other agent's `ctx.message`.
+            files: Its `ctx.files`, as for `Client.submit`.
+            timeout: Seconds (300 by default), a `timedelta` or a `datetime`. It then raises `TimeoutError`, and the
+                turn goes on.
+            fields: As for `Context.send_to_conversation`.
+        """
         return self._operations.run_async(self._ask(value, files, timeout, fields), _caller())
 
     def _state(self) -> Operation[dict[str, Any]]:

@@ -29,16 +29,24 @@ UNFINISHED_TURNS: int = 16
 
 @dataclass(frozen=True)
 class UnfinishedTurn:
-    """A turn that failed or was cancelled. `checkpoints` has the JSON of the values that it stored, by name."""
+    """A turn that failed or was cancelled.
+
+    Attributes:
+        task_id: The ID of its task.
+        status: `failed` or `cancelled`.
+        sender: Its `ctx.sender`.
+        message: Its `ctx.message`.
+        checkpoints: The JSON of the values that it stored, by name.
+        omitted_checkpoints: How many further values were too large or too many for the cluster to keep.
+        files: The files that came with the message.
+    """
 
     task_id: str
     status: str
     sender: str
     message: Any
     checkpoints: dict[str, Any]
-    # How many further values were too large or too many for the cluster to keep.
     omitted_checkpoints: int
-    # The files that came with the message.
     files: list[File] = field(default_factory=list)
 
 

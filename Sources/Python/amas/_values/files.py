@@ -34,6 +34,14 @@ class File:
     """An immutable reference to a file in the cluster. It is valid wherever a value is, and equal by its `id`.
 
     Get one from `Context.files`, `Context.create_file`, `Client.create_file` or a value that contains one.
+
+    Attributes:
+        id: `file_` and 32 hexadecimal digits.
+        name: Untrusted text. `save` turns it into a safe name.
+        media_type: Such as `image/jpeg`.
+        size: In bytes.
+        sha256: The digest of the content, in hexadecimal.
+        type: Marks the JSON of a file.
     """
 
     id: str
@@ -88,7 +96,11 @@ class File:
         return self._save(self._find_store(), path)
 
     async def asave(self, path: str | os.PathLike[str]) -> Path:
-        """`save` without blocking the event loop."""
+        """`save` without blocking the event loop.
+
+        Args:
+            path: The local file or directory, as for `save`.
+        """
         return await asyncio.to_thread(self._save, self._find_store(), path)
 
     def _save(self, store: FileStore, path: str | os.PathLike[str]) -> Path:

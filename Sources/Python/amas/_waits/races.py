@@ -25,7 +25,12 @@ from .waits import Waits
 
 
 class Winner(NamedTuple):
-    """The contestant of a race that has ended first."""
+    """The contestant of a race that has ended first.
+
+    Attributes:
+        key: Its key in `contestants`.
+        value: What it has returned.
+    """
 
     key: str
     value: Any

@@ -15,7 +15,12 @@ VALUE_BYTES: int = 24 << 10
 
 @dataclass
 class ToolCall:
-    """The block of `Context.tool_call` sets these."""
+    """The block of `Context.tool_call` sets these.
+
+    Attributes:
+        result: What a public call shows as its result.
+        failed: Shows the call as failed, as an exception does.
+    """
 
     result: object = None
     failed: bool = False

@@ -17,11 +17,17 @@ POPPED: Json = {"popped_item": True}
 
 
 class ConversationSession:
-    """Keeps its items in the `ctx.history` of whichever turn uses it. A run reads the newest `limit`, or all.
+    """A `Session` that keeps its items in the `ctx.history` of whichever turn uses it.
 
     It needs no checkpoints: every attempt starts from the same history.
 
-    With `steering`, a run takes `ctx.new_messages()` before each model turn. They pass the input guardrails.
+    Args:
+        limit: How many of the newest items a run reads. The default is all.
+        steering: A run takes `ctx.new_messages()` before each model call. They pass the input guardrails.
+
+    Attributes:
+        session_id: A constant, because the turn selects the conversation.
+        session_settings: None. The SDK reads it.
     """
 
     session_settings: Any = None
@@ -34,20 +40,32 @@ class ConversationSession:
         self._limit: int | None = limit
 
     async def get_items(self, limit: int | None = None) -> list[Any]:
+        """Returns the newest items, oldest first.
+
+        Args:
+            limit: The most items to return. The default is the session's.
+        """
         if limit is not None:
             return await newest_items(limit, _read, lambda _: True) if limit > 0 else []
         return await newest_items(self._limit, _read, _is_from_user)
 
     async def add_items(self, items: list[Any]) -> None:
+        """Adds items to `ctx.history`.
+
+        Args:
+            items: The SDK's items, oldest first.
+        """
         current().history._add_memory(items, extract_blocks)
 
     async def pop_item(self) -> Any:
+        """Removes the newest item and returns it, or None."""
         if not (newest := await self.get_items(1)):
             return None
         current().history.append(POPPED)
         return newest[0]
 
     async def clear_session(self) -> None:
+        """Clears `ctx.history`."""
         current().history.clear()
 
 

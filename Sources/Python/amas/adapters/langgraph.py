@@ -80,7 +80,11 @@ _on_interrupt: Callable[[Any], object] | None = None
 
 
 def install(*, on_interrupt: Callable[[Any], object] | None = None) -> None:
-    """`on_interrupt` gets the argument of `interrupt()` and returns its result. The default requests an approval."""
+    """Makes every graph that runs inside a worker's agent durable.
+
+    Args:
+        on_interrupt: Gets the argument of `interrupt()`, and returns its result. The default requests an approval.
+    """
     global _on_interrupt
     _on_interrupt = on_interrupt
     with requiring(PACKAGE):
@@ -92,8 +96,10 @@ class ConversationSaver(ConversationBacked):
 
     Creating one installs the adapter. Outside of a worker's agent it is an `InMemorySaver`.
 
-    With `steering`, a run adds `ctx.new_messages()` to the state's `messages` before each model turn. It is True for
-    `create_agent`, and otherwise the name of the node that calls the model.
+    Args:
+        serde: The serializer, as for `InMemorySaver`.
+        steering: A run adds `ctx.new_messages()` to the state's `messages` before each model call. It is True for
+            `create_agent`, and otherwise the name of the node that calls the model.
     """
 
     def __init__(self, *, serde: Any = None, steering: bool | str = False) -> None:
@@ -105,7 +111,12 @@ class ConversationSaver(ConversationBacked):
 
 
 def gateway_model(name: str = "auto", **options: Any) -> BaseChatModel:
-    """A model of the cluster, at the cost of whichever task calls it. The options are those of `ChatOpenAI`."""
+    """A model of the cluster, at the cost of whichever task calls it.
+
+    Args:
+        name: The model's name. With "auto", the cluster selects one.
+        options: Those of `ChatOpenAI`.
+    """
     from langchain_openai import ChatOpenAI
 
     from . import _gateway

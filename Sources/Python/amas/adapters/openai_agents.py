@@ -60,7 +60,11 @@ _uses_gateway: bool = True
 
 
 def install(*, use_gateway: bool = True) -> None:
-    """With `use_gateway`, an agent's model name is one of the cluster's, and the default is `ctx.model`."""
+    """Makes every `Runner` call inside a worker's agent durable.
+
+    Args:
+        use_gateway: An agent's model name is one of the cluster's, and the default is `ctx.model`.
+    """
     global _uses_gateway
     _uses_gateway = use_gateway
     with requiring(PACKAGE):

@@ -73,7 +73,11 @@ _running: ContextVar[tuple[Run, "Durability"] | None] = ContextVar("amas_pydanti
 
 
 def gateway_model(name: str = "auto") -> Model:
-    """A model of the cluster, at the cost of whichever task calls it."""
+    """A model of the cluster, at the cost of whichever task calls it.
+
+    Args:
+        name: The model's name. With "auto", the cluster selects one.
+    """
     from pydantic_ai.models.openai import OpenAIChatModel
     from pydantic_ai.providers.openai import OpenAIProvider
 
@@ -86,11 +90,13 @@ def gateway_model(name: str = "auto") -> Model:
 
 
 class Durability(BaseDurabilityCapability[Any]):
-    """Stores model requests and tool calls as checkpoints. Outside of a worker's agent it does nothing.
+    """Stores model calls and tool calls as checkpoints. Outside of a worker's agent it does nothing.
 
-    With `memory`, a run in a conversation's turn continues the messages in `ctx.history`, and adds its own.
-    It reads the newest `memory_limit` messages, or all. With `steering` too, it takes `ctx.new_messages()` before each
-    model request, and adds them to that request.
+    Args:
+        memory: A run in a conversation's turn continues the messages in `ctx.history`, and adds its own.
+        memory_limit: How many of the newest messages it reads. The default is all.
+        steering: Adds `ctx.new_messages()` to each model call. It needs `memory`.
+        options: Those of PydanticAI's `BaseDurabilityCapability`, such as `name`.
     """
 
     engine_spec = DurabilityEngineSpec(

@@ -23,7 +23,12 @@ from ._task import MemoryTask
 
 
 class Conversation:
-    """One conversation of an `Environment`, with the methods of `amas.Conversation`."""
+    """One conversation of an `Environment`, with the methods of `amas.Conversation`.
+
+    Attributes:
+        agent: Its agent's ID.
+        key: Its key.
+    """
 
     def __init__(self, environment: Driver, agent: str, key: str, customer: str | None = None) -> None:
         self.agent: str = agent
@@ -42,7 +47,16 @@ class Conversation:
         user: str = "test",
         **fields: Any,
     ) -> Run:
-        """`user` becomes `ctx.sender`. `files` are as for `amas.Client.submit`."""
+        """Adds a turn.
+
+        Args:
+            value: The agent's `ctx.message`.
+            files: As for `amas.Client.submit`.
+            if_busy: What happens if an earlier turn has not finished.
+            context: The agent's `ctx.message_context`.
+            user: The agent's `ctx.sender`.
+            fields: A task's optional fields, and `idempotency_key`.
+        """
         if if_busy not in get_args(IfBusy):
             raise ValueError(f"if_busy is {if_busy!r}; it must be one of {get_args(IfBusy)}")
         with self._cluster.changed:
@@ -64,12 +78,22 @@ class Conversation:
         return Run(self._environment, task)
 
     def ask(self, value: object, **options: Any) -> Any:
+        """Sends a message, and returns what the agent returns. Raises `TaskFailed` unless the turn completes.
+
+        Args:
+            value: The agent's `ctx.message`.
+            options: Those of `send`.
+        """
         run = self.send(value, **options)
         result = run.result()
         return Run(self._environment, self._turn(run.taken_by)).result() if run.taken_by else result
 
     def retry(self, task_id: str | None = None) -> Run:
-        """Starts a new turn with the message of a failed or cancelled one, by default the newest."""
+        """Starts a new turn with the message of a failed or cancelled one.
+
+        Args:
+            task_id: The `id` of that turn's `Run`. The default is the newest turn.
+        """
         with self._cluster.changed:
             stored = self._existing()
             task = self._cluster.retry_turn(stored, self._turn(task_id) if task_id else list(stored.turns)[-1])
@@ -84,7 +108,13 @@ class Conversation:
     def set(
         self, revision: str, *, state: Mapping[str, object] | None = None, history: Iterable[object] | None = None
     ) -> dict[str, Any]:
-        """Replaces the state, the history or both between two turns. `revision` is that of `get`."""
+        """Replaces the state, the history or both between two turns, and returns what `get` then returns.
+
+        Args:
+            revision: The `revision` from `get`.
+            state: The JSON of the new state. None leaves it as it is.
+            history: The JSON of the new items. None leaves them as they are.
+        """
         change = json.loads(encode(replacement(state, history)))
         with self._cluster.changed:
             stored = self._existing()
@@ -94,9 +124,15 @@ class Conversation:
             return self._document(stored)
 
     def state(self) -> dict[str, Any]:
+        """The JSON of the state after the last completed turn."""
         return dict(restore_files(copy.deepcopy(agents_part(self._stored().state or {})), self._cluster.files))
 
     def history(self, last: int | None = None) -> list[Any]:
+        """The JSON of the items, oldest first.
+
+        Args:
+            last: Returns only this many of the newest. The default is all.
+        """
         items = self._stored().history
         newest = copy.deepcopy(items if last is None else items[max(0, len(items) - last) :])
         return [original_item(item, self._cluster.files) for item in newest]
@@ -107,6 +143,11 @@ class Conversation:
             return files_of(self._cluster.files, self._stored().id, self._stored().directory)
 
     def turns(self, limit: int = 100) -> list[dict[str, Any]]:
+        """The newest turns first, as in `amas.Conversation.turns`.
+
+        Args:
+            limit: The most turns to return.
+        """
         with self._cluster.changed:
             turns = [
                 {
@@ -124,6 +165,7 @@ class Conversation:
         return list(restore_files(copy.deepcopy(turns[::-1][:limit]), self._cluster.files))
 
     def delete(self) -> None:
+        """Erases the state, the history and the turns."""
         with self._cluster.changed:
             delete_conversation(self._cluster, self.agent, self.key)
         self._environment._settle()

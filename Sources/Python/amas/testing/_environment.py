@@ -39,16 +39,21 @@ class ReplayError(AssertionError):
 
 
 class Environment:
-    """Runs the given functions, and the agents of the given workers. Use it in a `with` statement.
+    """Runs agents against a cluster in memory. Use it in a `with` statement.
 
-    Every action returns when all tasks have finished or wait, or raises `TimeoutError` after `timeout` real seconds.
-    With `interrupt`, each agent loses its lease after every checkpoint and before its result. With "end", it loses
-    it only before its result, so that the replay is compared with an uninterrupted run.
-    `lose_outcomes` names checkpoints whose first outcome is lost, as if the worker had died inside them.
-    `models_url` is a server of your own that gets the calls to `ctx.base_url` under /v1.
-    With a `version`, which defaults to that of the workers, a replay that diverges fails.
-    With `delay_retries`, a task waits for the delay of a `RetryLater`, as on a cluster.
-    With `explicit`, an action raises `ReplayError` if a replay of the agent would rely on an inferred rule.
+    Every action returns when all tasks have finished or wait.
+
+    Args:
+        agents: Functions, and workers whose agents it runs.
+        interrupt: With True, each agent loses its lease after every checkpoint and before its result. With "end", it
+            loses it only before its result, so that the replay is compared with an uninterrupted run.
+        approve_all: Grants every approval request.
+        timeout: The real seconds after which an action raises `TimeoutError`.
+        models_url: A server of your own that gets the calls to `ctx.base_url` under /v1. By default there is none.
+        version: With one, a replay that diverges fails. The default is that of the workers.
+        delay_retries: A task waits for the delay of a `RetryLater`, as on a cluster.
+        explicit: An action raises `ReplayError` if a replay of the agent would rely on an inferred rule.
+        lose_outcomes: The checkpoints whose first outcome is lost, as if the worker had died inside them.
     """
 
     def __init__(
@@ -101,12 +106,19 @@ class Environment:
         self.close()
 
     def close(self) -> None:
+        """Stops the worker. The end of a `with` block calls it."""
         # The second request ends the wait for running checkpoints.
         self._worker.stop()
         self._worker.stop()
 
     def add(self, function: Callable[[Context], object], agent_id: str | None = None, /, **definition: object) -> None:
-        """Registers or replaces an agent, also a built-in one that children use. `definition` as in `Worker.agent`."""
+        """Registers or replaces an agent, also a built-in one that children use.
+
+        Args:
+            function: The agent's function.
+            agent_id: The default is the function's name.
+            definition: As for `amas.Worker.agent`.
+        """
         agent_id = agent_id or function.__name__
         self._worker._agents[agent_id] = with_local_options(function, definition)
         self._cluster.definitions[agent_id] = definition
@@ -125,7 +137,15 @@ class Environment:
         customer: str | None = None,
         **fields: object,
     ) -> Run:
-        """`files` and `customer` are as for `amas.Client.submit`."""
+        """Creates a task, and runs it until it finishes or waits.
+
+        Args:
+            task_type: The agent's ID.
+            parameters: The agent's `ctx.parameters`.
+            files: As for `amas.Client.submit`.
+            customer: The agent's `ctx.customer`.
+            fields: It reads `title`, `description`, `target`, `inputs`, `budget_usd` and `max_attempts`.
+        """
         self._start_for(task_type)
         if self._cluster.definitions[task_type].get("conversation"):
             raise ValueError(f"the agent {task_type} takes only messages; use conversation({task_type!r}, KEY)")
@@ -134,7 +154,13 @@ class Environment:
         return Run(self, task)
 
     def upload(self, source: Source, *, name: str | None = None, customer: str | None = None) -> str:
-        """Stores a file or bytes, and returns `upload:ID` for a task's `target`, parameters or `files`."""
+        """Stores a file or bytes, and returns `upload:ID` for a task's `target`, parameters or `files`.
+
+        Args:
+            source: A path or bytes.
+            name: The default is that of the path.
+            customer: The upload is erased with this customer.
+        """
         upload = f"upload:{uuid.uuid4().hex}"
         if customer_field(customer):
             self._cluster.upload_customers[upload] = str(customer)
@@ -145,16 +171,34 @@ class Environment:
     def create_file(
         self, source: Source, *, name: str | None = None, media_type: str | None = None, customer: str | None = None
     ) -> File:
-        """Stores a file for a task's parameters or a message. The arguments are as for `amas.Client.create_file`."""
+        """Stores a file for a task's parameters or a message.
+
+        Args:
+            source: A path or bytes.
+            name: The default is that of the path. Bytes need one.
+            media_type: The default follows from the first bytes or the name.
+            customer: The file is erased with this customer.
+        """
         owner = file_owner(str(customer)) if customer_field(customer) else TEST
         with self._cluster.changed:
             return file_of(self._cluster.files.create(owner, new_file(source, name, media_type)), self._cluster.files)
 
     def download(self, file: File | Mapping[str, Any]) -> bytes:
-        """Returns the content of a file of any task or conversation."""
+        """Returns the content of a file of any task or conversation.
+
+        Args:
+            file: The file, or its JSON reference.
+        """
         return read_from(self._cluster.files, file_of(file))
 
     def conversation(self, agent: str, key: str, *, customer: str | None = None) -> Conversation:
+        """Returns a handle to a conversation, which its first message creates.
+
+        Args:
+            agent: An agent with `conversation=True`.
+            key: Names the conversation, in 1 to 256 bytes.
+            customer: Its `ctx.customer`.
+        """
         check_conversation_key(key)
         self._start_for(agent)
         if not self._cluster.definitions[agent].get("conversation"):
@@ -162,7 +206,11 @@ class Environment:
         return Conversation(self, agent, key, customer)
 
     def erase_customer(self, customer: str) -> dict[str, Any]:
-        """Erases the customer's conversations, tasks, files and uploads, and returns what `amas.Client` does."""
+        """Erases the customer's conversations, tasks, files and uploads, and returns what `amas.Client` does.
+
+        Args:
+            customer: The label that the test has given them.
+        """
         check_customer(customer)
         with self._cluster.changed:
             erasure = erase_customer(self._cluster, customer)
@@ -170,11 +218,14 @@ class Environment:
         return erasure
 
     def replay(self, export: Export, *, step: str | None = None, files: Iterable[Source] = ()) -> Run:
-        """Runs a dry replay of a file from `amas task export`, or of the value of `Client.export`.
+        """Runs a dry replay of a real task. `Run.resume` then continues the task in this environment.
 
-        It calls no checkpoint's function, and raises `ReplayError` if the agent diverges or fails. `Run.resume` then
-        continues the task in this environment. A plan of several steps needs `step`.
-        An export has only the references of files. `files` has paths or bytes for those that the agent reads.
+        It calls no checkpoint's function, and raises `ReplayError` if the agent diverges or fails.
+
+        Args:
+            export: The path of a file from `amas task export`, or the value of `Client.export`.
+            step: The step, if the plan has several.
+            files: Paths or bytes for the files that the agent reads, because an export has only their references.
         """
         exported = read_step(export, step)
         self._start_for(exported["job"]["agent"])
@@ -191,7 +242,11 @@ class Environment:
             self._thread.start()
 
     def advance(self, duration: float | datetime.timedelta) -> None:
-        """Lets simulated time pass. The agents run at each deadline on the way."""
+        """Lets simulated time pass. The agents run at each deadline on the way.
+
+        Args:
+            duration: Seconds or a `timedelta`.
+        """
         seconds = duration.total_seconds() if isinstance(duration, datetime.timedelta) else duration
         end = self._cluster.now + seconds
         while self._cluster.now < end:

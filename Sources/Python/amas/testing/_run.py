@@ -25,13 +25,28 @@ class Driver(Protocol):
 
 @dataclass(frozen=True)
 class ApprovalRequest:
+    """A request that awaits a decision.
+
+    Attributes:
+        name: The name that the agent gave it.
+        subject: What a user would read.
+        details: Its details.
+    """
+
     name: str
     subject: str
     details: dict[str, Any]
 
 
 class Run:
-    """One task of an `Environment`."""
+    """One task of an `Environment`.
+
+    Attributes:
+        id: The task's ID.
+        task_type: The agent's ID.
+        parameters: What the task was submitted with.
+        files: The files that it was submitted with.
+    """
 
     def __init__(self, environment: Driver, task: MemoryTask) -> None:
         self.id: str = task.id
@@ -51,6 +66,7 @@ class Run:
 
     @property
     def error(self) -> str | None:
+        """The message of the task's error, or None."""
         return self._task.error
 
     @property
@@ -101,6 +117,7 @@ class Run:
 
     @property
     def children(self) -> list["Run"]:
+        """The tasks that it has started."""
         with self._cluster.changed:
             return [Run(self._environment, child) for child in self._task.children.values()]
 
@@ -128,25 +145,49 @@ class Run:
             return [(message["topic"], self._with_files(message["value"])) for message in messages_of(self._task)]
 
     def send(self, topic: str, value: object, *, user: str = "test") -> None:
+        """Adds a message to the task's mailbox.
+
+        Args:
+            topic: The topic of the agent's `ctx.receive` or `ctx.select`.
+            value: Any JSON.
+            user: The sender.
+        """
         if self._task.finished.is_set():
             raise self._wrong_state("get a message")
         self._cluster.send(self._task, topic, value, user)
         self._environment._settle()
 
     def approve(self, request: ApprovalRequest | str | None = None, *, reason: str = "", user: str = "test") -> None:
+        """Approves an open request.
+
+        Args:
+            request: One of `approvals`, or its name. It is needed if several are open.
+            reason: The agent gets it with the decision.
+            user: Who decides.
+        """
         self._decide(request, user, reason, is_approved=True)
 
     def reject(self, request: ApprovalRequest | str | None = None, *, reason: str = "", user: str = "test") -> None:
+        """Rejects an open request.
+
+        Args:
+            request: One of `approvals`, or its name. It is needed if several are open.
+            reason: The agent gets it with the decision.
+            user: Who decides.
+        """
         self._decide(request, user, reason, is_approved=False)
 
     def cancel(self) -> None:
+        """Cancels the task, as a user would."""
         self._cluster.stop(self._task)
         self._environment._settle()
 
     def resume(self, *, from_checkpoint: str | None = None, drop_messages: Iterable[int] = ()) -> None:
-        """Continues a failed or replayed task from its checkpoints, without these positions of `messages`.
+        """Continues a failed or replayed task from its checkpoints.
 
-        `from_checkpoint` discards that checkpoint and the later ones.
+        Args:
+            from_checkpoint: Discards this checkpoint and the later ones.
+            drop_messages: Removes the messages at these indexes of `messages`.
         """
         self._check_resumable()
         if self._task.unknown_checkpoint:
@@ -162,7 +203,13 @@ class Run:
         self._environment._settle()
 
     def settle(self, checkpoint: str, *, happened: bool, value: object = None) -> None:
-        """Resumes a task whose checkpoint has an unknown outcome: with `value`, or by calling its function again."""
+        """Resumes a task that has failed with an unknown outcome.
+
+        Args:
+            checkpoint: The checkpoint's name.
+            happened: Whether the effect took place. If not, the function runs again.
+            value: The JSON that the checkpoint returns if it has happened.
+        """
         self._check_resumable()
         self._cluster.settle(self._task, checkpoint, happened, value)
         self._environment._settle()

@@ -13,10 +13,10 @@ _UNSUPPORTED: re.Pattern[str] = re.compile(r"\*\*|^!|(^|/)\.\.?(/|$)")
 class Directory:
     """Pass it as `directory` to `Worker.agent`, in place of True.
 
-    Args:
+    Attributes:
         exclude: Paths that are neither stored nor restored. A pattern without a slash matches a name at any depth,
             and one with a slash matches a path from the top. `*` and `?` match within one name.
-        max_megabytes: The step fails if the other files are larger in sum.
+        max_megabytes: The step fails if the other files have more MiB in sum.
         max_files: The step fails if there are more other files, directories and links.
     """
 
