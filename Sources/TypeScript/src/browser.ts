@@ -43,35 +43,52 @@ export { AccessDenied, AmasError, APIError, Unavailable } from "./errors.ts";
 export { File, type FileReference } from "./values/file.ts";
 export type { DataPart, Source } from "./values/parts.ts";
 
+/** Which conversation a page uses, and how it reaches it. */
 export interface ConversationOptions {
+  /** One endpoint, a comma-separated list or an array. */
   url: string | readonly string[];
+  /** The ID of the conversation's agent. */
   agent: string;
+  /** The conversation's key. */
   key: string;
-  /** A function is called for the first request, and whenever the cluster refuses its last token. */
+  /**
+   * A conversation token. A function is called for the first request, and whenever the cluster refuses its last token.
+   */
   token: string | (() => string | Promise<string>);
   /** How long a failed call is repeated before it throws `Unavailable`. The default is 30. */
   retrySeconds?: number;
 }
 
+/** The options of `send`. */
 export interface SendOptions {
   /** Such as the `files` of an input or of a drop. The token needs `fileMegabytes`. */
   files?: Iterable<Exclude<FileInput, string>>;
-  /** `steer` offers the message to the running turn. The token needs `steer`. */
+  /**
+   * What happens if an earlier turn is unfinished; `queue` by default. `steer` offers the message to the running turn,
+   * and needs a token with `steer`.
+   */
   ifBusy?: "queue" | "reject" | "steer";
   /** The turn's `ctx.messageContext`: any JSON, such as the page's address. */
   context?: unknown;
+  /** With the same key, a later call returns the same turn. */
   idempotencyKey?: string;
   /** Stops the uploads. A message that is already on its way may still add a turn. */
   signal?: AbortSignal;
 }
 
+/** One message of a conversation. */
 export interface Turn {
+  /** The ID of its task. */
   id: string;
+  /** Its position in the conversation, from 1. */
   number: number;
+  /** Whether a conversation token has sent it. */
   sender: "token" | "application";
+  /** The value that was sent. */
   message: Json;
   /** The files that were sent with the message. */
   files: File[];
+  /** When it was sent. */
   createdAt: Date;
   /** The turn whose reply also covers this message, which has steered it. */
   takenBy: string | null;
@@ -81,11 +98,13 @@ export interface Turn {
 
 /** A turn's reply so far. */
 export interface Reply extends ReplyParts {
+  /** The turn's status. */
   status: "running" | "waiting_approval" | "completed" | "failed" | "cancelled";
   /** True if the turn has failed because an approval was rejected, which a page need not show as an error. */
   isRejected: boolean;
   /** The emitted strings, or else a returned one. It shrinks when items are discarded. */
   text: string;
+  /** The emitted values that were not discarded. */
   values: Json[];
   /** True if the first values are no longer kept. */
   isTruncated: boolean;
@@ -93,6 +112,9 @@ export interface Reply extends ReplyParts {
   data: Json;
   /** The files in `values` and `data`, each once. */
   files: File[];
+  /**
+   * The open public approval requests. `approve` and `reject` take the `request`; a page shows `subject` and `details`.
+   */
   approvals: { request: string; subject: string; details: Json }[];
   /** The turn that has taken this message. This reply is then completed and empty. */
   takenBy: string | null;
@@ -103,19 +125,28 @@ const APPROVAL_POLL_SECONDS = 1;
 /** For calls that use the file store. */
 const TRANSFER_SECONDS = 30;
 
+/** One conversation, as the holder of a conversation token sees it. */
 export class Conversation {
   readonly #options: ConversationOptions;
   readonly #path: string;
   readonly #failover: Failover<{ url: string }>;
   #token: Promise<string> | undefined;
 
+  /**
+   * Sends no request.
+   * @param options The conversation and its token.
+   */
   constructor(options: ConversationOptions) {
     this.#options = options;
     this.#path = conversationPath(options.agent, options.key);
     this.#failover = new Failover(splitUrls(options.url).map((url) => ({ url })));
   }
 
-  /** Uploads the files, and adds a turn once, however often the request is repeated. */
+  /**
+   * Uploads the files, and adds a turn once, however often the request is repeated. Returns the turn's `id`.
+   * @param value The agent's `ctx.message`.
+   * @param options Its files, its context, and what happens if a turn is running.
+   */
   async send(
     value: unknown,
     { files, ifBusy, context, idempotencyKey, signal }: SendOptions = {},
@@ -128,30 +159,40 @@ export class Conversation {
     return { id: task.task_id };
   }
 
-  /** Starts a new turn with the message of a failed or stopped one. A repeated call returns the same new turn. */
+  /**
+   * Starts a new turn with the message of a failed or stopped one. A repeated call returns the same new turn.
+   * @param turnId The turn's `id`.
+   */
   async retry(turnId: string): Promise<{ id: string }> {
     return { id: (await this.#post(`${this.#path}/retry`, { task_id: turnId })).task_id };
   }
 
-  /** Gives a finished turn a thumb up or down, which becomes its score `visitor`. */
+  /**
+   * Scores a finished turn, under the name `visitor`.
+   * @param turnId The turn's `id`.
+   * @param rating A thumb up or down.
+   */
   async rate(turnId: string, rating: "up" | "down"): Promise<void> {
     const body = stringify({ id: turnId, rating }, "the request");
     await this.#request("/chat/feedback", { headers: { "content-type": "application/json" }, body }, unread);
   }
 
   /**
-   * Returns a file's checked bytes, as for `URL.createObjectURL`. Such a URL has the page's origin, so the `Blob` of any
-   * file but a PNG, JPEG, GIF or WebP has the type `application/octet-stream`, which runs no script.
-   *
+   * Returns a file's checked bytes, as for `URL.createObjectURL`. Such a URL has the page's origin, so the `Blob` of
+   * any file but a PNG, JPEG, GIF or WebP has the type `application/octet-stream`, which runs no script.
    * @param turnId The turn whose message, reply or public approval has the file.
    * @param file A `File` or its JSON.
+   * @param options `signal` stops the download.
    */
   async download(turnId: string, file: FileReference, { signal }: { signal?: AbortSignal } = {}): Promise<Blob> {
     const bytes = await this.#filesOf(turnId, signal).read(file);
     return new Blob([bytes], { type: isRasterImage(file.media_type) ? file.media_type : UNKNOWN_TYPE });
   }
 
-  /** The last public turns, or those before a turn's number, oldest first. */
+  /**
+   * The last public turns, oldest first.
+   * @param options At most `limit` turns (20 by default), and only those `before` this turn's number.
+   */
   async turns({ limit = 20, before }: { limit?: number; before?: number } = {}): Promise<Turn[]> {
     const { turns } = await this.#request(`${this.#path}/turns${strongQuery({ limit, before })}`, {}, readJson);
     return turns.reverse().map(({ task_id, created_at, taken_by, ...turn }: Json) => ({
@@ -164,7 +205,12 @@ export class Conversation {
     }));
   }
 
-  /** Reports the whole reply after each change, and returns it when the turn has finished, whatever its status. */
+  /**
+   * Follows a turn's reply, and returns it when the turn has finished, whatever its status.
+   * @param turnId The turn's `id`.
+   * @param onChange Gets the whole reply after each change.
+   * @param options `signal` stops following. The turn goes on.
+   */
   async reply(
     turnId: string,
     onChange?: (reply: Reply) => void,
@@ -220,7 +266,11 @@ export class Conversation {
     }
   }
 
-  /** The turn's items with their markers, as `client.stream` returns them. */
+  /**
+   * The turn's items with their markers, as `client.stream` returns them.
+   * @param turnId The turn's `id`.
+   * @param options The `offset` of the first item (0 by default), and a `signal` that stops reading.
+   */
   stream(turnId: string, { offset, signal }: { offset?: number; signal?: AbortSignal } = {}): Stream {
     const path = `${taskPath(turnId)}/stream`;
     const options = { headers: { accept: "text/event-stream" }, signal };
@@ -228,15 +278,28 @@ export class Conversation {
     return new Stream(open, offset, this.#filesOf(turnId));
   }
 
+  /**
+   * Approves a public approval request.
+   * @param turnId The turn's `id`.
+   * @param decision The `request` from the reply's `approvals`, and a `reason` for the agent.
+   */
   async approve(turnId: string, decision: { request: string; reason?: string }): Promise<void> {
     await this.#post(`${taskPath(turnId)}/approve`, { request: decision.request, reason: decision.reason });
   }
 
+  /**
+   * Rejects a public approval request.
+   * @param turnId The turn's `id`.
+   * @param decision The `request` from the reply's `approvals`, and a `reason` for the agent.
+   */
   async reject(turnId: string, decision: { request: string; reason?: string }): Promise<void> {
     await this.#post(`${taskPath(turnId)}/reject`, { request: decision.request, reason: decision.reason });
   }
 
-  /** Cancels one turn, or all unfinished turns that tokens have sent. */
+  /**
+   * Cancels turns.
+   * @param turnId The default is all unfinished turns that tokens have sent.
+   */
   async stop(turnId?: string): Promise<void> {
     const path = turnId === undefined ? "/chat/stop" : `${taskPath(turnId)}/cancel`;
     await this.#request(path, { headers: { "content-type": "application/json" }, body: "{}" }, readJson);

@@ -4,9 +4,13 @@ import { brand } from "./values/brands.ts";
 
 /** An RFC 9457 document. */
 export interface Problem {
+  /** A URI that ends with the error's code. */
   type?: string;
+  /** The kind of error in words. */
   title?: string;
+  /** What has failed in this request. */
   detail?: string;
+  /** Each invalid `field`, with a `message`. */
   errors?: { field: string; message: string }[];
 }
 
@@ -23,10 +27,18 @@ export class Unavailable extends AmasError {
 /** An error response. Match on `code`, such as `not_found`. */
 export class APIError extends AmasError {
   override name = "APIError";
+  /** The HTTP status. */
   readonly status: number;
+  /** The last segment of the problem's `type`. */
   readonly code: string;
+  /** The response's whole document. */
   readonly problem: Problem;
 
+  /**
+   * Creates the error.
+   * @param status The HTTP status.
+   * @param problem The response's document.
+   */
   constructor(status: number, problem: Problem) {
     const code = problem.type?.split("/").at(-1) ?? "";
     const fields = problem.errors?.map((entry) => `${entry.field}: ${entry.message}`).join("; ");
@@ -57,6 +69,12 @@ export class RetryLater extends Error {
   /** May be the text of a `Retry-After` header. If it is no number, the default backoff applies. */
   readonly seconds: number | string | null | undefined;
 
+  /**
+   * Creates the error.
+   * @param message The attempt's error message.
+   * @param seconds The delay. Without it, the default backoff applies.
+   * @param options Its `cause`.
+   */
   constructor(message: string, seconds?: number | string | null, options?: ErrorOptions) {
     super(message, options);
     this.seconds = seconds;
@@ -66,11 +84,21 @@ export class RetryLater extends Error {
 /** An approval request was rejected or has timed out. Uncaught, it fails the step. */
 export class Rejected extends NonRetryableError {
   override name = "Rejected";
+  /** The request's name. */
   readonly request: string;
+  /** Who has rejected it, or null after the timeout. */
   readonly rejectedBy: string | null;
+  /** The reason that they gave, or empty. */
   readonly reason: string;
+  /** Whether the timeout has passed without a decision. */
   readonly timedOut: boolean;
 
+  /**
+   * Creates the error.
+   * @param request The request's name.
+   * @param rejectedBy Who has rejected it, or null for a timeout.
+   * @param reason The reason that they gave.
+   */
   constructor(request: string, rejectedBy: string | null, reason: string) {
     const outcome = rejectedBy === null ? "has timed out" : `was rejected by ${rejectedBy}`;
     super(`the approval request "${request}" ${outcome}${reason ? `: ${reason}` : ""}`);
@@ -87,8 +115,13 @@ export class Rejected extends NonRetryableError {
  */
 export class OutcomeUnknown extends NonRetryableError {
   override name = "OutcomeUnknown";
+  /** The checkpoint's name. */
   readonly checkpoint: string;
 
+  /**
+   * Creates the error.
+   * @param checkpoint The checkpoint's name.
+   */
   constructor(checkpoint: string) {
     super(`the outcome of the checkpoint "${checkpoint}" is unknown: an earlier attempt had started it`);
     this.checkpoint = checkpoint;

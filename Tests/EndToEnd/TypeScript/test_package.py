@@ -102,6 +102,13 @@ def test_the_readme_and_the_skill_stand_alone_and_their_code_runs(project):
         assert "pass 1" in execute(typescript.OLDEST_NODE, project / f"dist/{name}.js", env={}, timeout=TIMEOUT)
 
 
+def test_each_public_declaration_has_a_doc_comment_with_its_arguments():
+    command = typescript.command(Path(__file__).with_name("programs") / "doc-comments.ts")
+    found = json.loads(execute(*command, os.environ["TEST_TSC"], typescript.PACKAGE, timeout=TIMEOUT))
+    assert found["declarations"] > 400
+    assert not found["omissions"], "\n".join(found["omissions"])
+
+
 def test_the_browser_declarations_need_no_types_of_node(project):
     (project / "page.ts").write_text('export * from "amas/browser";')
     options = {"strict": True, "target": "es2022", "module": "preserve", "types": [], "skipDefaultLibCheck": True}

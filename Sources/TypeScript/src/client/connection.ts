@@ -21,6 +21,7 @@ import {
   taskPath,
 } from "./requests.ts";
 
+/** The options of `new Client`. */
 export interface ClientOptions extends ConnectionOptions {
   /** How long a failed call is repeated before it throws `Unavailable`. The default is 30. */
   retrySeconds?: number;
@@ -32,11 +33,13 @@ export interface ClientOptions extends ConnectionOptions {
 export interface WaitOptions {
   /** Seconds until an error with the name `TimeoutError`. */
   timeout?: number;
+  /** Ends the wait with its reason. */
   signal?: AbortSignal;
 }
 
-/** Assigns an upload or a file to a customer, so that it is erased with that customer. */
+/** Assigns a task, an upload or a file to a customer, so that it is erased with that customer. */
 export interface CustomerOptions {
+  /** The application's label, of 1 to 256 bytes. */
   customer?: string;
   /** The team that owns the customer. The default owner is the caller. */
   team?: string;
@@ -45,8 +48,14 @@ export interface CustomerOptions {
 /** The task of `client.run` or `conversation.ask` has failed or was cancelled. */
 export class TaskFailed extends AmasError {
   override name = "TaskFailed";
+  /** The finished task. */
   readonly task: Task;
 
+  /**
+   * Creates the error.
+   * @param task The finished task.
+   * @param options Its `cause`.
+   */
   constructor(task: Task, options?: ErrorOptions) {
     super(`${task.id} ${task.status}${task.error ? `: ${task.error}` : ""}`, options);
     this.task = task;

@@ -9,6 +9,7 @@ import { bodyOf, type Connection, type Destination, once, type WaitOptions, with
 import { checkCustomer, type Owner } from "./customers.ts";
 import { conversationPath, query } from "./requests.ts";
 
+/** The options of `client.conversation`. */
 export interface ConversationOptions extends Owner {
   /** Labels the conversation, its turns and its files. A conversation's first label stays. */
   customer?: string;
@@ -16,31 +17,46 @@ export interface ConversationOptions extends Owner {
 
 /** What `set` replaces. An omitted member stays as it is. */
 export interface ConversationChange {
+  /** The JSON of the new state. */
   state?: Json;
+  /** The JSON of the new items. */
   history?: readonly Json[];
 }
 
+/** The options of `send` and `ask`. */
 export interface TurnOptions extends TaskFields {
   /** The turn's `ctx.files`. New ones are uploaded first. */
   files?: Iterable<FileInput>;
-  /** `steer` offers the message to the running turn, and queues it unless that takes it with `ctx.newMessages`. */
+  /**
+   * What happens if an earlier turn is unfinished; `queue` by default. `steer` offers the message to the running turn,
+   * and queues it unless that takes it with `ctx.newMessages`.
+   */
   ifBusy?: "queue" | "reject" | "interrupt" | "steer";
   /** The turn's `ctx.messageContext`: any JSON of up to 64 KiB. */
   context?: unknown;
   /** Shows the turn to the holders of the conversation's tokens. */
   public?: boolean;
+  /** With the same key, a later call returns the same turn. */
   idempotencyKey?: string;
   /** The parent of the turn's trace. The default is OpenTelemetry's active span, and null sends none. */
   traceparent?: string | null;
 }
 
+/** What the holder of a conversation token may do. */
 export interface TokenLimits {
+  /** Its lifetime; 3,600 by default, and at most 86,400. */
   seconds?: number;
+  /** For the model calls of its turns and their descendants in sum; 1 by default. */
   budgetUsd?: number;
+  /** How many it may send, with retries; 200 by default. */
   messages?: number;
+  /** 20 by default. */
   messagesPerMinute?: number;
+  /** The JSON of one message, without its context; 16,384 by default. */
   messageBytes?: number;
+  /** How many of its turns may be running or queued; 4 by default. */
   queuedTurns?: number;
+  /** Its streams and long polls on each node; 8 by default. */
   connections?: number;
   /** How much its holder may upload in sum. The default is nothing. */
   fileMegabytes?: number;
@@ -53,7 +69,9 @@ const PAGE_TURNS = 100;
 
 /** A handle from `client.conversation`. It holds no state. */
 export class Conversation {
+  /** Its agent's ID. */
   readonly agent: string;
+  /** Its key. */
   readonly key: string;
   readonly #connection: Connection;
   readonly #owner: Owner;
@@ -77,14 +95,20 @@ export class Conversation {
     };
   }
 
-  /** Adds a turn once, however often the request is repeated. */
+  /**
+   * Adds a turn once, however often the request is repeated.
+   * @param value The agent's `ctx.message`.
+   * @param options The turn's other fields.
+   */
   async send(value: unknown, options: TurnOptions = {}): Promise<Task> {
     return this.#connection.submit(this.#destination, { value, customer: this.#customer, ...options });
   }
 
   /**
-   * Sends a message, and returns what the agent returns: in the message's turn, or in the turn that has taken it. Throws
-   * `TaskFailed` unless the turn completes.
+   * Sends a message, and returns what the agent returns: in the message's turn, or in the turn that has taken it.
+   * Throws `TaskFailed` unless the turn completes.
+   * @param value The agent's `ctx.message`.
+   * @param options Those of `send`, and when to stop waiting.
    */
   async ask<Data = Json>(value: unknown, options: TurnOptions & WaitOptions = {}): Promise<Data> {
     return (await this.#connection.run(this.#destination, { value, customer: this.#customer, ...options })).data;
@@ -93,7 +117,6 @@ export class Conversation {
   /**
    * Starts a new turn with the message of a failed or cancelled one, and returns its task. A repeated call for the same
    * turn returns the same new one. A turn and the steering messages that were stopped with it are retried together.
-   *
    * @param taskId The turn to retry. The default is the newest.
    */
   async retry(taskId?: string): Promise<Task> {
@@ -108,7 +131,10 @@ export class Conversation {
     return withFiles(await this.#request("GET", ""), this.#connection.files);
   }
 
-  /** The API's documents of the last turns, newest first, with `task_id`, `message`, `status` and `taken_by`. */
+  /**
+   * The API's documents of the last turns, newest first, with `task_id`, `message`, `status` and `taken_by`.
+   * @param limit The most turns to return; 100 by default.
+   */
   async turns(limit = 100): Promise<Json[]> {
     const turns: Json[] = [];
     while (turns.length < limit) {
@@ -122,7 +148,6 @@ export class Conversation {
 
   /**
    * Sets the state or replaces the history between turns, and returns the conversation's new document.
-   *
    * @param revision From `get`. If the conversation has changed since, the call throws `APIError` with the status 409.
    * @param change The JSON of the new `state`, of the new `history`, or both.
    */
@@ -139,8 +164,9 @@ export class Conversation {
   }
 
   /**
-   * The JSON of all items or of the `last` ones, oldest first. An item that has moved to a file is not redacted, so
-   * without the permission `queue:work` it stays `{ type: "amas.history_item", file }`.
+   * The JSON of the items, oldest first. An item that has moved to a file is not redacted, so without the permission
+   * `queue:work` it stays `{ type: "amas.history_item", file }`.
+   * @param last Returns only this many of the newest. The default is all.
    */
   async history(last = Infinity): Promise<Json[]> {
     if (!(last >= 0)) throw new RangeError(`last is ${last}; it must be a number of at least 0`);
@@ -172,7 +198,10 @@ export class Conversation {
     await this.#request("DELETE", "");
   }
 
-  /** Creates a token with which a web page uses this conversation. */
+  /**
+   * Creates a token with which a web page uses this conversation.
+   * @param limits What its holder may do.
+   */
   async token(limits: TokenLimits = {}): Promise<string> {
     const body = bodyOf({ ...limits, agent: this.agent, key: this.key, customer: this.#customer, ...this.#owner });
     return (await this.#connection.call("POST", "/auth/conversation-tokens", { body })).token;

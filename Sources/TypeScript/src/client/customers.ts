@@ -9,18 +9,27 @@ const CUSTOMER_BYTES = 256;
 
 /** Who owns a customer or a conversation. The default is the caller. */
 export interface Owner {
+  /** The owner, if that is a team. */
   team?: string;
+  /** The owner, if that is another user. */
   user?: string;
 }
 
 /** The API's document of an erasure, with the numbers of what it has erased. */
 export interface Erasure {
+  /** `eraseCustomer` returns only a finished erasure. */
   status: "erasing" | "finished";
+  /** In RFC 3339. */
   started_at: string;
+  /** In RFC 3339, or null while it runs. */
   finished_at: string | null;
+  /** The number of erased conversations. */
   conversations: number;
+  /** The number of erased tasks. */
   tasks: number;
+  /** The number of erased files. */
   files: number;
+  /** The number of revoked conversation tokens. */
   tokens: number;
 }
 

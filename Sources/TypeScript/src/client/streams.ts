@@ -13,17 +13,27 @@ export interface StreamItem {
    * items before its offset are no longer kept.
    */
   kind: "value" | "discard" | "restarted" | "truncated";
+  /** Its position in the stream. */
   offset: number;
+  /** The emitted JSON. */
   value: Json;
+  /** Groups the items that a `discard` withdraws together. */
   part?: number;
+  /** The step that has emitted it. */
   step?: string;
 }
 
 /** The values of a stream so far, with its markers applied. */
 export class Transcript {
+  /** The items that no marker has withdrawn. */
   items: StreamItem[] = [];
+  /** Whether the start of the stream is no longer kept. */
   isTruncated = false;
 
+  /**
+   * Keeps a value, or applies a marker.
+   * @param item The stream's next item.
+   */
   add(item: StreamItem): void {
     if (item.kind === "value") {
       this.items.push(item);
@@ -35,6 +45,7 @@ export class Transcript {
     }
   }
 
+  /** The values of `items`. */
   get values(): Json[] {
     return this.items.map((item) => item.value);
   }

@@ -1,5 +1,6 @@
 /** The option `directory` of an agent. */
 
+/** What `ctx.directory` stores. Pass it as an agent's `directory`, in place of true. */
 export interface DirectoryOptions {
   /**
    * Paths that are neither stored nor restored. A pattern without `/` matches a name at any depth, and one with `/` the

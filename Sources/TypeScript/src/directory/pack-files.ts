@@ -23,7 +23,6 @@ export class FileChanged extends Error {}
 
 /**
  * Returns the index of what it has written, with the digests of the files.
- *
  * @param open Returns a descriptor for reading the file at a path, or nothing to leave that file out.
  */
 export async function writePack(

@@ -28,7 +28,6 @@ export class Queue {
 
   /**
    * Never returns if the lease ends first, or if an operation fails. That fails the attempt.
-   *
    * @param call The checkpoint whose function is held up while the condition does not hold.
    */
   run(action: () => Promise<void>, call?: Call, condition: Condition = () => "now"): Promise<void> {

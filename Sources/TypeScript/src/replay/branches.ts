@@ -12,6 +12,7 @@ import { currentTrigger, inNewContinuation, isIgnored, originOfCall, restartCoun
 
 export type Body<Value = unknown> = (branch: Branch) => Value | PromiseLike<Value>;
 
+/** The options of `ctx.branch`. */
 export interface BranchOptions {
   /** Its waits for a message stay open until the branch that has started it ends. */
   background?: boolean;

@@ -7,6 +7,7 @@ import { areParallel, type Continuation, ranBeside } from "./continuations.ts";
 import type { StoredPath } from "./stored-path.ts";
 import type { Origin, Trigger } from "./triggers.ts";
 
+/** Identifies a call or a branch. It must be the same in every attempt. */
 export type Key = string | number | bigint;
 
 const NAME_BYTES = 250;

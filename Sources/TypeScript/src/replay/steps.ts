@@ -29,20 +29,25 @@ const POLL_MILLISECONDS = 10;
 const SLOW_MILLISECONDS = 1;
 const NEVER_RETRIED = [NonRetryableError, RetryLater, Cancelled, Interrupted];
 
+/** Calls a checkpoint's function again after an error, with the same idempotency key. */
 export interface RetryPolicy {
   /** How often the function is called within one attempt of the step; 3 by default. */
   attempts?: number;
   /** The first delay, which doubles; 1 by default. */
   backoffSeconds?: number;
-  /** 60 by default. */
+  /** The longest delay; 60 by default. */
   maxBackoffSeconds?: number;
-  /** Whether to retry after this error; by default after any. */
+  /**
+   * Whether to retry after this error; by default after any. `NonRetryableError` and `RetryLater` are never retried.
+   */
   on?: (error: Json) => boolean;
 }
 
+/** The options of `ctx.step`. */
 export interface StepOptions extends BranchOptions {
   /** With the name, the whole identity of the call. It must be the same in every attempt. */
   key?: Key;
+  /** Without it, the function's error is thrown at once. */
   retry?: RetryPolicy;
   /** Marks the checkpoint as a call of this tool in the task's trace. */
   tool?: string;

@@ -34,7 +34,9 @@ export interface Conditions {
   until?: string;
 }
 
+/** The options of a durable wait. */
 export interface WaitOptions {
+  /** Identifies the call in a replay, as for `ctx.step`. */
   key?: Key;
   /** Gives up the wait, which then throws the signal's reason. */
   signal?: AbortSignal;

@@ -10,6 +10,7 @@ import { MemoryCluster } from "./cluster.ts";
 import type { MemoryTask } from "./task.ts";
 import { MemoryTransport } from "./transport.ts";
 
+/** The options of `new Environment`. */
 export interface EnvironmentOptions {
   /** Ends an agent's lease after every checkpoint and before its result; with "end", only before its result. */
   interrupt?: boolean | "end";
@@ -17,12 +18,13 @@ export interface EnvironmentOptions {
   explicit?: boolean;
   /** The checkpoints whose first outcome is lost, as if the worker had died inside them. */
   loseOutcomes?: readonly string[];
+  /** Grants every approval request. */
   approveAll?: boolean;
   /** A task waits for the delay of a `RetryLater`, as on a cluster. */
   delayRetries?: boolean;
   /** The real seconds after which an action throws a `TimeoutError`. The default is 60. */
   timeout?: number;
-  /** The default is that of the workers. */
+  /** The version that the agents run as. The default is that of the workers. */
   version?: string;
   /** A server of your own, which gets the calls to `ctx.baseUrl` under `/v1`. */
   modelsUrl?: string;

@@ -34,6 +34,11 @@ export class Environment {
   readonly #driver: Driver;
   readonly #start: number;
 
+  /**
+   * Needs no server.
+   * @param workers The workers whose agents it runs.
+   * @param options How it checks replays, and what it simulates.
+   */
   constructor(workers: Worker | readonly Worker[] = [], options: EnvironmentOptions = {}) {
     checkOptions("Environment", options, [
       "interrupt",
@@ -69,7 +74,12 @@ export class Environment {
     return (this.#driver.cluster.now - this.#start) / 1_000;
   }
 
-  /** Registers or replaces an agent, also a built-in one that children use. A replaced one keeps its other options. */
+  /**
+   * Registers or replaces an agent, also a built-in one that children use. A replaced one keeps its other options.
+   * @param id The agent's ID.
+   * @param run The agent's function.
+   * @param options As for `worker.agent`.
+   */
   add<Parameters = Json>(id: string, run: Action<unknown, Parameters>, options: AgentOptions = {}): this {
     if (typeof run !== "function") throw new TypeError("add an agent as env.add(id, function, options)");
     const { directory: given, ...fields } = options;
@@ -80,6 +90,12 @@ export class Environment {
     return this;
   }
 
+  /**
+   * Creates a task, and runs it until it finishes or waits.
+   * @param taskType The agent's ID.
+   * @param parameters The agent's `ctx.parameters`.
+   * @param options As for `client.submit`, but no budget is enforced.
+   */
   async submit(taskType: string, parameters: object = {}, options: SubmitOptions = {}): Promise<Run> {
     if (this.#hasTurns(taskType)) throw new Error(`the agent ${taskType} takes only messages; use env.conversation`);
     if (options.customer !== undefined) checkCustomer(options.customer);
@@ -91,7 +107,11 @@ export class Environment {
     return new Run(this.#driver, task);
   }
 
-  /** Stores the file at a path, or bytes. Returns `upload:ID` for a task's `target` or parameters. */
+  /**
+   * Stores an upload, and returns `upload:ID` for a task's `target` or parameters.
+   * @param source A path or bytes.
+   * @param options Its `name`, by default the path, and its `customer`.
+   */
   async upload(
     source: string | Uint8Array,
     { name, customer }: { name?: string; customer?: string } = {},
@@ -103,7 +123,6 @@ export class Environment {
 
   /**
    * Stores a file for parameters or a message, as `client.createFile` does.
-   *
    * @param content Bytes, a `Blob`, or the path of a local file.
    * @param options The file's `name`, and optionally its `mediaType` and its `customer`.
    */
@@ -114,21 +133,28 @@ export class Environment {
 
   /**
    * Returns the bytes of a file, as `client.download` does.
-   *
    * @param file A `File` or its JSON, of any task or conversation of this environment.
    */
   download(file: FileReference): Promise<Uint8Array<ArrayBuffer>> {
     return this.#driver.cluster.files.source.read(file);
   }
 
-  /** The conversation with this key, as `client.conversation` returns it. Its first message creates it. */
+  /**
+   * Returns a handle to a conversation, which its first message creates.
+   * @param agent An agent with `conversation: true`.
+   * @param key Names the conversation.
+   * @param options Its `customer`.
+   */
   conversation(agent: string, key: string, options: { customer?: string } = {}): Conversation {
     if (!this.#hasTurns(agent)) throw new Error(`the agent ${agent} needs the option conversation: true`);
     if (options.customer !== undefined) checkCustomer(options.customer);
     return new Conversation(this.#driver, this.#driver.cluster.conversation(agent, key), options.customer);
   }
 
-  /** Erases a customer's conversations, tasks and files, as `client.eraseCustomer` does. */
+  /**
+   * Erases a customer's conversations, tasks and files, as `client.eraseCustomer` does.
+   * @param customer The label that the test has given them.
+   */
   async eraseCustomer(customer: string): Promise<Erasure> {
     checkCustomer(customer);
     const erasure = this.#driver.cluster.eraseCustomer(customer);
@@ -137,8 +163,10 @@ export class Environment {
   }
 
   /**
-   * Runs a dry replay of a file from `amas task export`, or of the value of `client.export`. Throws `ReplayError` if
-   * the agent diverges or fails. `run.resume` then continues the task in this environment.
+   * Runs a dry replay of a real task. Throws `ReplayError` if the agent diverges or fails. `run.resume` then continues
+   * the task in this environment.
+   * @param exported The path of a file from `amas task export`, or the value of `client.export`.
+   * @param options The `step`, if the plan has several.
    */
   async replay(exported: string | URL | object, options: { step?: string } = {}): Promise<Run> {
     const step = readStep(exported, options.step);
@@ -149,7 +177,10 @@ export class Environment {
     throw new ReplayError(`${task.agent} cannot replay ${task.id}: ${task.replay?.message}`);
   }
 
-  /** Lets simulated time pass. */
+  /**
+   * Lets simulated time pass.
+   * @param seconds How much.
+   */
   async advance(seconds: number): Promise<void> {
     if (!Number.isFinite(seconds) || seconds < 0) throw new RangeError(`${seconds} is not a number of seconds`);
     await this.#driver.skip(this.#driver.cluster.now + Math.ceil(seconds * 1_000));
@@ -167,7 +198,7 @@ export class Environment {
   }
 }
 
-/** One conversation of an `Environment`, with the methods of the client's. `user` becomes `ctx.sender`. */
+/** One conversation of an `Environment`, with the methods of the client's. */
 export class Conversation {
   readonly #driver: Driver;
   readonly #stored: MemoryConversation;
@@ -180,6 +211,11 @@ export class Conversation {
     this.#customer = customer;
   }
 
+  /**
+   * Adds a turn.
+   * @param value The agent's `ctx.message`.
+   * @param options Those of the client's `send`. `user` becomes `ctx.sender`, and is `test` by default.
+   */
   async send(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Run> {
     const { ifBusy = "queue", user = "test", idempotencyKey } = options;
     const { cluster } = this.#driver;
@@ -201,6 +237,11 @@ export class Conversation {
     return new Run(this.#driver, task);
   }
 
+  /**
+   * Sends a message, and returns what the agent returns. Throws `TaskFailed` unless the turn completes.
+   * @param value The agent's `ctx.message`.
+   * @param options As for `send`, with `user`.
+   */
   async ask<Data = Json>(value: unknown, options: TurnOptions & { user?: string } = {}): Promise<Data> {
     const run = await this.send(value, options);
     const data = await run.result<Data>();
@@ -210,7 +251,6 @@ export class Conversation {
 
   /**
    * Starts a new turn with the message of a failed or cancelled one.
-   *
    * @param taskId The `id` of that turn's `Run`. The default is the newest turn.
    */
   async retry(taskId?: string): Promise<Run> {
@@ -227,14 +267,16 @@ export class Conversation {
     return this.#driver.cluster.files.decode(this.#stored.document());
   }
 
-  /** The documents of the last turns, newest first. */
+  /**
+   * The documents of the last turns, newest first.
+   * @param limit The most turns to return; 100 by default.
+   */
   async turns(limit = 100): Promise<Json[]> {
     return this.#driver.cluster.files.decode(this.#stored.turnDocuments().slice(0, limit));
   }
 
   /**
    * Sets the state or replaces the history between turns, and returns the conversation's new document.
-   *
    * @param revision From `get`.
    * @param change The JSON of the new `state`, of the new `history`, or both.
    */
@@ -243,10 +285,15 @@ export class Conversation {
     return this.get();
   }
 
+  /** The JSON of the state after the last completed turn. */
   async state(): Promise<Json> {
     return this.#driver.cluster.files.decode(this.#stored.state ?? {});
   }
 
+  /**
+   * The JSON of the items, oldest first.
+   * @param last Returns only this many of the newest. The default is all.
+   */
   async history(last = Infinity): Promise<Json[]> {
     const { files } = this.#driver.cluster;
     return last > 0 ? files.decode(await restoreItems(this.#stored.history.slice(-last), files.source)) : [];
@@ -257,6 +304,7 @@ export class Conversation {
     return filesOfSnapshot(this.#driver.cluster.files, this.#stored.packs);
   }
 
+  /** Erases the state, the history and the turns. */
   async delete(): Promise<void> {
     this.#driver.cluster.deleteConversation(this.#stored);
     await this.#driver.settle();

@@ -8,23 +8,33 @@ import { type DirectoryFiles, filesOfSnapshot } from "./directory.ts";
 import type { Driver } from "./driver.ts";
 import type { MemoryTask, Wait } from "./task.ts";
 
+/** A request that awaits a decision. */
 export interface ApprovalRequest {
+  /** The name that the agent gave it. */
   name: string;
+  /** What a user would read. */
   subject: string;
+  /** Its details. */
   details: Json;
 }
 
+/** The options of `approve` and `reject`. */
 interface Decision {
   /** One of `approvals`, or its name. It is needed if several are open. */
   request?: ApprovalRequest | string;
+  /** The agent gets it with the decision. */
   reason?: string;
+  /** Who decides; `test` by default. */
   user?: string;
 }
 
 /** One task of an `Environment`. */
 export class Run {
+  /** The task's ID. */
   readonly id: string;
+  /** The agent's ID. */
   readonly taskType: string;
+  /** What the task was submitted with. */
   readonly parameters: Json;
   /** Its `ctx.files`. */
   readonly files: File[];
@@ -41,12 +51,14 @@ export class Run {
     this.files = this.#decode(task.fields.files ?? []);
   }
 
+  /** The task's status. It is `replayed` between `env.replay` and `resume`. */
   get status(): "waiting" | "waiting_approval" | "replayed" | "completed" | "failed" | "cancelled" {
     const { status } = this.#task;
     if (this.approval) return "waiting_approval";
     return status === "held" || status === "queued" || status === "running" ? "waiting" : status;
   }
 
+  /** The message of the task's error, or null. */
   get error(): string | null {
     return this.#task.error;
   }
@@ -71,6 +83,7 @@ export class Run {
     return this.#decode(this.#task.stream.values());
   }
 
+  /** The tasks that it has started. */
   get children(): Run[] {
     return [...this.#task.children.values()].map((child) => new Run(this.#driver, child));
   }
@@ -90,11 +103,12 @@ export class Run {
     return this.approvals[0];
   }
 
+  /** All requests that await a decision. */
   get approvals(): ApprovalRequest[] {
     return this.#decode(this.#undecided().map(requestOf));
   }
 
-  /** The received messages, and then the unread ones. */
+  /** The `topic` and `value` of the received messages, and then of the unread ones. */
   get messages(): { topic: string; value: Json }[] {
     return this.#task.messages().map(({ topic, value }) => ({ topic, value: this.#decode(value) }));
   }
@@ -104,6 +118,12 @@ export class Run {
     return filesOfSnapshot(this.#driver.cluster.files, this.#task.packs);
   }
 
+  /**
+   * Adds a message to the task's mailbox.
+   * @param topic The topic of the agent's `ctx.receive` or `ctx.select`.
+   * @param value Any JSON.
+   * @param options The sender as `user`; `test` by default.
+   */
   async send(topic: string, value?: unknown, { user = "test" } = {}): Promise<void> {
     const { cluster } = this.#driver;
     if (this.#task.finishedSequence) throw this.#wrongState("get a message");
@@ -114,23 +134,32 @@ export class Run {
     await this.#driver.settle();
   }
 
-  /** Takes the options of a decision, or only its request. */
+  /**
+   * Approves an open request.
+   * @param decision The options of a decision, or only its request.
+   */
   approve(decision: Decision | ApprovalRequest | string = {}): Promise<void> {
     return this.#decide(decision, true);
   }
 
+  /**
+   * Rejects an open request.
+   * @param decision As for `approve`.
+   */
   reject(decision: Decision | ApprovalRequest | string = {}): Promise<void> {
     return this.#decide(decision, false);
   }
 
+  /** Cancels the task, as a user would. */
   async cancel(): Promise<void> {
     this.#driver.cluster.stop(this.#task);
     await this.#driver.settle();
   }
 
   /**
-   * Continues a failed or replayed task from its checkpoints, without these positions of `messages`. `fromCheckpoint`
-   * discards that checkpoint and the later ones.
+   * Continues a failed or replayed task from its checkpoints.
+   * @param options `fromCheckpoint` discards that checkpoint and the later ones. `dropMessages` removes the messages at
+   *   these indexes of `messages`.
    */
   async resume(options: { fromCheckpoint?: string; dropMessages?: readonly number[] } = {}): Promise<void> {
     const { fromCheckpoint, dropMessages } = options;
@@ -148,7 +177,11 @@ export class Run {
     await this.#driver.settle();
   }
 
-  /** Resumes a task whose checkpoint has an unknown outcome: with `value`, or by calling its function again. */
+  /**
+   * Resumes a task that has failed with an unknown outcome.
+   * @param checkpoint The checkpoint's name.
+   * @param settlement If the effect has `happened`, the checkpoint returns `value`. Otherwise its function runs again.
+   */
   async settle(checkpoint: string, { happened, value }: { happened: boolean; value?: unknown }): Promise<void> {
     this.#checkResumable();
     this.#task.settle(checkpoint, happened, copy(value));

@@ -3,17 +3,20 @@
 import { type Loader, runningNode } from "./dev-node.ts";
 import { splitUrls } from "./http-failover.ts";
 
-/** In PEM. `ca` replaces the default authorities. */
+/** Certificates and keys in PEM. */
 export interface TlsOptions {
+  /** The authorities to trust, in place of the default ones. */
   ca?: string | Uint8Array | (string | Uint8Array)[];
+  /** The client's certificate. */
   cert?: string | Uint8Array;
+  /** Its private key. */
   key?: string | Uint8Array;
 }
 
 export interface ConnectionOptions {
   /** One endpoint, a comma-separated list or an array. The default is AMAS_URL, or a running `amas dev`. */
   url?: string | readonly string[];
-  /** The default is AMAS_TOKEN. */
+  /** The key. The default is AMAS_TOKEN, or that of `amas dev`. */
   token?: string;
   /** Not in `amas/client`, which uses the runtime's `fetch`. */
   tls?: TlsOptions;

@@ -6,13 +6,15 @@ import { cleanName, specificType, UNKNOWN_TYPE } from "../values/file-names.ts";
 /** The content of a new file. A string is a local path. */
 export type FileContent = Uint8Array | ArrayBuffer | Blob | string;
 
+/** Describes a new file. */
 export interface FileOptions {
-  /** It is required unless the content is a path or a `Blob`. */
+  /** The file's name. It is required unless the content is a path or a `Blob`. */
   name?: string;
   /** By default the cluster derives it from the bytes and the name. */
   mediaType?: string;
 }
 
+/** A file to upload, with its bytes as `data` or at a local `path`. */
 export type NewFile = FileOptions & ({ data: Exclude<FileContent, string> } | { path: string });
 
 /** A `File`, a local path, an `upload:ID`, a `Blob` or a web `File`, `{ name, data }`, or `{ name, path }`. */

@@ -5,11 +5,17 @@ import type { Json } from "./json.ts";
 
 /** The JSON of a file, which is the same in every language. */
 export interface FileReference {
+  /** Marks the JSON of a file. */
   readonly type: "amas.file";
+  /** `file_` and 32 hexadecimal digits. */
   readonly id: string;
+  /** Untrusted text. */
   readonly name: string;
+  /** Such as `image/jpeg`. */
   readonly media_type: string;
+  /** In bytes. */
   readonly size: number;
+  /** The digest of the bytes, in hexadecimal. */
   readonly sha256: string;
 }
 
@@ -75,7 +81,6 @@ export class File implements FileReference {
 
   /**
    * Streams the bytes to a local file, which appears only when they have been checked.
-   *
    * @param path The file to create or replace, or a directory that exists or ends with a slash. In a directory, the
    *   file gets a safe form of its name, and replaces no other file.
    * @returns The path of the file.

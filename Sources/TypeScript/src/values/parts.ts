@@ -14,13 +14,17 @@ const LINK = /^(https?:\/\/|\/)/i;
 export interface Source {
   /** Starts with `http://`, `https://` or `/`. */
   url: string;
+  /** The link's text. */
   title?: string;
 }
 
 /** Typed data of a reply. A later part with the same name and ID replaces it. */
 export interface DataPart {
+  /** Its type, as the agent gave it to `ctx.emitData`. */
   name: string;
+  /** Distinguishes the parts of one name. */
   id?: string;
+  /** The emitted value. */
   data: Json;
 }
 
@@ -28,6 +32,7 @@ export interface DataPart {
 export interface ReplyParts {
   /** The emitted reasoning, with an empty line between its blocks. */
   reasoning: string;
+  /** The pages that it cites. */
   sources: Source[];
   /** The latest data of each part, in the order in which the parts first appeared. */
   parts: DataPart[];

@@ -13,19 +13,28 @@ const MOST_FORGOTTEN = 1_000;
 const MOST_NAMED = 5;
 const LONGEST_DELAY_SECONDS = 86_400;
 
+/** What a `Result` adds to its value. */
 export interface Report {
+  /** A short description of the result. */
   summary?: string;
-  /** Markdown. */
+  /** A report in Markdown. */
   output?: string;
-  /** From 0 to 1. */
+  /** The agent's own rating, from 0 to 1. The default is 1. */
   quality?: number;
 }
 
 /** Return it in place of a plain value to add a report. */
 export class Result<Data = unknown> {
+  /** The value, which becomes the task's `data`. */
   readonly data: Data;
+  /** What it adds to the value. */
   readonly report: Report;
 
+  /**
+   * Creates a result.
+   * @param data The agent's value.
+   * @param report Its summary, Markdown report and quality.
+   */
   constructor(data: Data, report: Report = {}) {
     this.data = data;
     this.report = report;

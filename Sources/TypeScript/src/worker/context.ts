@@ -57,6 +57,7 @@ export function enter<Value>(place: Place, action: Action<Value>): Value | Promi
   return runAt(place, () => action(new Context({ ...place, isUncertain: false })));
 }
 
+/** What the function of an agent, a branch or a checkpoint receives. Call its methods without destructuring them. */
 export class Context<Parameters = Json> extends TaskContext<Parameters> {
   readonly #place: Place;
   readonly #attempt: Attempt;
@@ -73,6 +74,7 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return this.#place;
   }
 
+  /** The worker's version. */
   get version(): string | null {
     return this.#attempt.host.version ?? null;
   }
@@ -138,7 +140,12 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     };
   }
 
-  /** Calls the function and stores its value or error, or replays what an earlier attempt has stored. */
+  /**
+   * Calls the function and stores its value or error, or replays what an earlier attempt has stored.
+   * @param name The checkpoint's name.
+   * @param action It gets its own context. It can run again if its worker dies, unless the checkpoint has `once`.
+   * @param options Its key, its retries, and what kind of effect it has.
+   */
   step<Value>(name: string, action: Action<Value, Parameters>, options: StepOptions = {}): Promise<Value> {
     return this.#perform(() => {
       if (typeof action !== "function") throw new NonRetryableError(`ctx.step("${name}", …) needs a function`);
@@ -150,8 +157,11 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
   }
 
   /**
-   * Runs each function as a branch, and stores the key and the value or error of the first that ends. A replay runs none
-   * of them. The others give up their waits, make no further call, and see `signal` abort. Nothing is undone.
+   * Runs each function as a branch, and stores the key and the value or error of the first that ends. A replay runs
+   * none of them. The others give up their waits, make no further call, and see `signal` abort. Nothing is undone.
+   * @param name The checkpoint's name.
+   * @param contestants The functions, by the key that the winner reports.
+   * @param options As for `step`.
    */
   race<Contestants extends Record<string, Action<unknown, Parameters>>>(
     name: string,
@@ -176,7 +186,12 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     });
   }
 
-  /** Runs one of several parallel chains. Its calls are named `NAME:call`, and are counted by themselves. */
+  /**
+   * Runs one of several parallel chains. Its calls are named `NAME:call`, and are counted by themselves.
+   * @param name The same in every attempt.
+   * @param action The chain. It gets its own context.
+   * @param options Whether it runs in the background.
+   */
   branch<Value>(name: Key, action: Action<Value, Parameters>, options: BranchOptions = {}): Promise<Value> {
     try {
       operations.checkOptions("ctx.branch", options, ["background"]);
@@ -186,7 +201,13 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return runBranch(this.#attempt, branchOf(this.#place), name, this.#bodyOf(action), String(action), options);
   }
 
-  /** A checkpoint that chats show as a tool call: its name, and with `public` its input and result. */
+  /**
+   * A checkpoint that chats show as a tool call.
+   * @param name The name of the tool and of the checkpoint.
+   * @param input The call's arguments.
+   * @param action The tool's function.
+   * @param options Those of `step`. With `public`, chats also show the input and the result.
+   */
   toolCall<Value>(
     name: string,
     input: unknown,
@@ -205,29 +226,53 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return this.step("now", () => new Date(transport.now?.() ?? Date.now()), options);
   }
 
-  /** False while a replay is in the part that was stored without this call, and true from then on. */
+  /**
+   * False while a replay is in the part that was stored without this call, and true from then on.
+   * @param name Names the change to the code.
+   */
   patched(name: string): boolean {
     return isPatched(this.#attempt, branchOf(this.#place), name);
   }
 
-  /** Waits for a user's decision while other branches go on. A rejection or the timeout throws `Rejected`. */
+  /**
+   * Waits for a user's decision while other branches go on. A rejection or the timeout throws `Rejected`.
+   * @param name Names the request.
+   * @param options What the user sees, and how long to wait.
+   */
   approval(name: string, options: operations.ApprovalOptions = {}): Promise<operations.Approval> {
     return this.#perform(() => operations.approval(this.#attempt, name, options));
   }
 
-  /** Waits durably and without a slot: for a number of seconds, or until a date. */
+  /**
+   * Waits durably and without a slot.
+   * @param when Seconds or a date.
+   * @param options Its key, and a signal that gives it up.
+   */
   delay(when: operations.When, options: WaitOptions = {}): Promise<void> {
     return this.#perform(() => operations.delay(this.#attempt, when, options));
   }
 
-  /** Returns the value of the topic's next message, or `undefined` after the timeout. */
+  /**
+   * Waits for the topic's next message, and returns its value.
+   * @param topic The topic that the sender names.
+   * @param options `signal` gives up the wait. With a `timeout`, the value may be `undefined`.
+   */
   receive<Value = Json>(topic: string, options?: { signal?: AbortSignal; timeout?: undefined }): Promise<Value>;
+  /**
+   * Returns the value of the topic's next message, or `undefined` after the timeout.
+   * @param topic The topic that the sender names.
+   * @param options When to stop waiting.
+   */
   receive<Value = Json>(topic: string, options: operations.ReceiveOptions): Promise<Value | undefined>;
   receive(topic: string, options: operations.ReceiveOptions = {}): Promise<unknown> {
     return this.#perform(() => operations.receive(this.#attempt, topic, options));
   }
 
-  /** Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout. */
+  /**
+   * Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout.
+   * @param topics Up to 32 topics.
+   * @param options The children and the timeout.
+   */
   async select(topics: readonly string[] = [], options: operations.SelectOptions = {}): Promise<operations.Selected> {
     const first = await this.#perform<Json>(() => operations.select(this.#attempt, topics, options));
     if (first.kind === "timeout") return { kind: "timeout" };
@@ -235,30 +280,44 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return { kind: "message", topic: first.topic, value: first.value, sentBy: first.sent_by };
   }
 
-  /** Starts a child task once, and returns its ID. */
+  /**
+   * Starts a child task once, and returns its ID.
+   * @param taskType An agent of this queue, or one of this agent's `childTaskTypes`.
+   * @param parameters The child's `ctx.parameters`.
+   * @param options Its other fields, and the key of this call.
+   */
   spawn(taskType: string, parameters: object = {}, options: operations.SpawnOptions = {}): Promise<string> {
     return this.#perform(() => operations.spawn(this.#attempt, taskType, parameters, options));
   }
 
-  /** Waits until all the children have finished, and returns them in this order, whatever their status. */
+  /**
+   * Waits until all the children have finished, and returns them in this order, whatever their status.
+   * @param children IDs from `spawn`.
+   */
   join<Ids extends readonly string[] | []>(children: Ids): Promise<{ -readonly [Index in keyof Ids]: Task }> {
     if (children?.length === 0) return Promise.resolve([] as Json);
     return this.#perform(() => operations.join(this.#attempt, children));
   }
 
-  /** Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does. */
+  /**
+   * Cancels a child once, unless it has finished. It does not wait for the child's end; `join` does.
+   * @param child An ID from `spawn`.
+   */
   cancel(child: string): Promise<void> {
     return this.#perform(() => operations.cancel(this.#attempt, child));
   }
 
-  /** In a descendant of a turn, sends a message to that conversation once, and returns the new turn's ID. */
+  /**
+   * In a descendant of a turn, sends a message to that conversation once, and returns the new turn's ID.
+   * @param value The turn's `ctx.message`.
+   * @param options The turn's other fields, and the key of this call.
+   */
   sendToConversation(value: unknown, options: operations.ReportOptions = {}): Promise<string> {
     return this.#perform(() => operations.sendToConversation(this.#attempt, value, options));
   }
 
   /**
    * Returns a handle to another conversation of the same owner and customer.
-   *
    * @param agent One of this agent's `conversationAgents`.
    * @param key The conversation's key. Its first message creates it.
    * @param options With `shared`, it is a conversation without a customer, which the tasks of all customers may reach.
@@ -270,14 +329,17 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
   /**
    * A checkpoint that takes the messages which were sent to this turn with `ifBusy: "steer"`, and returns their values,
    * oldest first. If the turn does not complete, each becomes a turn of its own. It is refused inside `race`.
-   *
    * @param options `key` identifies the call in a replay, as for `step`.
    */
   newMessages<Value = Json>(options: { key?: Key } = {}): Promise<Value[]> {
     return this.#perform(() => operations.newMessages(this.#attempt, branchOf(this.#place), options));
   }
 
-  /** Adds a value to the task's stream. If the checkpoint's function runs again, its earlier items are discarded. */
+  /**
+   * Adds a value to the task's stream, only inside a checkpoint. If its function runs again, its earlier items are
+   * discarded.
+   * @param value Any JSON. Chats show a string as text of the reply.
+   */
   emit(value: unknown): void {
     this.signal.throwIfAborted();
     const { level } = branchOf(this.#place);
@@ -287,13 +349,20 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     this.#attempt.stream.emit(level.part, value);
   }
 
-  /** Like `emit`, for a piece of the model's reasoning. Chats show consecutive pieces as one block. */
+  /**
+   * Like `emit`, for a piece of the model's reasoning. Chats show consecutive pieces as one block.
+   * @param text The next piece.
+   */
   emitReasoning(text: string): void {
     if (typeof text !== "string") throw new NonRetryableError("ctx.emitReasoning needs text");
     for (const [piece] of text.matchAll(PIECES)) this.emit(reasoningItem(piece));
   }
 
-  /** Like `emit`, for a page that the reply cites. */
+  /**
+   * Like `emit`, for a page that the reply cites.
+   * @param url Chats show it only if it starts with `http://`, `https://` or `/`.
+   * @param options The link's `title`.
+   */
   emitSource(url: string, options: { title?: string } = {}): void {
     operations.checkOptions("ctx.emitSource", options, ["title"]);
     this.emit(sourceItem(url, options.title));
@@ -301,7 +370,6 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
 
   /**
    * Like `emit`, for typed data that a chat's page shows in its own way.
-   *
    * @param name The type of the part: 1 to 64 letters, digits, `_` and `-`.
    * @param value Any JSON.
    * @param options With an `id`, it replaces the earlier part of the same name and ID.
@@ -316,7 +384,11 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return this.#attempt.stream.drain();
   }
 
-  /** The next heartbeat carries the latest report. */
+  /**
+   * Reports the step's progress. The next heartbeat carries the latest report.
+   * @param percent From 0 to 100.
+   * @param message Cut to 500 bytes.
+   */
   progress(percent: number, message = ""): void {
     if (this.#attempt.lease.job.dry_replay) return;
     this.#attempt.lease.progress = {
@@ -325,7 +397,10 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     };
   }
 
-  /** Is not durable; see `delay`. It throws `Interrupted` when the attempt ends, and `Cancelled` in a checkpoint. */
+  /**
+   * Sleeps with its slot; see `delay`. It throws `Interrupted` when the attempt ends, and `Cancelled` in a checkpoint.
+   * @param seconds How long it sleeps.
+   */
   async sleep(seconds: number): Promise<void> {
     const { lease } = this.#attempt;
     const branch = branchOf(this.#place);
@@ -344,7 +419,6 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
   /**
    * Stores a file for this task or its conversation. Equal arguments return an equal file, also in a replay. Inside a
    * checkpoint, a replay does not send the bytes again.
-   *
    * @param content Bytes, a `Blob`, or the path of a local file.
    * @param options The file's `name`, and optionally its `mediaType`.
    */
@@ -354,12 +428,19 @@ export class Context<Parameters = Json> extends TaskContext<Parameters> {
     return this.#attempt.files.create(uploadOf(content, options));
   }
 
-  /** The bytes of an `upload:ID` in the task's target or parameters. The default is the target. */
+  /**
+   * Downloads an upload, and checks its digest.
+   * @param upload An `upload:ID` in the task's target or parameters. The default is the target.
+   */
   readUpload(upload = this.target): Promise<Uint8Array> {
     return readUpload(this.#attempt, upload);
   }
 
-  /** Like `readUpload`, but streams to a file, which appears only when its digest has been checked. */
+  /**
+   * Like `readUpload`, but streams to a file, which appears only when its digest has been checked.
+   * @param path The file to create or replace.
+   * @param upload As for `readUpload`.
+   */
   downloadUpload(path: string, upload = this.target): Promise<void> {
     return saveUpload(this.#attempt, upload, path);
   }

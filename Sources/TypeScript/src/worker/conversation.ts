@@ -14,9 +14,13 @@ const REMEDY = "because a replay skips its function. Return the value, and make 
 
 /** A turn that has failed or was cancelled. */
 export interface UnfinishedTurn {
+  /** The ID of its task. */
   taskId: string;
+  /** `failed` or `cancelled`. */
   status: string;
+  /** Its `ctx.sender`. */
   sender: string;
+  /** Its `ctx.message`. */
   message: Json;
   /** The files of its message. */
   files: File[];
@@ -146,19 +150,32 @@ export class ConversationHistory<Item = Json> {
     this.#remember(tail, length - tail.length);
   }
 
+  /** The number of items. */
   get length(): number {
     return this.#storedLength + this.#added.length;
   }
 
+  /**
+   * Adds an item at the end.
+   * @param item It is copied.
+   */
   append(item: Item): void {
     this.extend([item]);
   }
 
+  /**
+   * Adds items at the end.
+   * @param items Oldest first.
+   */
   extend(items: Iterable<Item>): void {
     this.#checkWritable();
     this.#added = this.#added.concat(encodeItems(items));
   }
 
+  /**
+   * Makes these items the whole history, for example a summary and the newest ones.
+   * @param items Oldest first.
+   */
   replace(items: Iterable<Item>): void {
     this.#checkWritable();
     this.#added = encodeItems(items);
@@ -166,22 +183,31 @@ export class ConversationHistory<Item = Json> {
     this.#isReplaced = true;
   }
 
+  /** Removes all items. */
   clear(): void {
     this.replace([]);
   }
 
-  /** If an earlier turn has added the item, all the others are stored again. */
+  /** Removes and returns the newest item. If an earlier turn has added it, all the others are stored again. */
   async pop(): Promise<Item | undefined> {
     this.#checkWritable();
     if (this.#added.length === 0) this.replace(await this.slice());
     return fromTyped(this.#added.pop(), this.#attempt.files);
   }
 
+  /**
+   * The newest items, oldest first.
+   * @param count The most items to return.
+   */
   last(count: number): Promise<Item[]> {
     return this.slice(Math.max(this.length - count, 0));
   }
 
-  /** As for an array, a negative index counts from the end. */
+  /**
+   * Returns a range of the items. As for an array, a negative index counts from the end.
+   * @param start The first index; 0 by default.
+   * @param end The index after the last; `length` by default.
+   */
   async slice(start = 0, end = this.length): Promise<Item[]> {
     const indexOf = (given: number): number => (given < 0 ? Math.max(this.length + given, 0) : given);
     const first = indexOf(start);
@@ -200,7 +226,7 @@ export class ConversationHistory<Item = Json> {
     for (let start = 0; start < this.length; start += PAGE_ITEMS) yield* await this.slice(start, start + PAGE_ITEMS);
   }
 
-  /** Otherwise a request to a model would silently have `{}` in place of the messages. */
+  /** Always throws. Otherwise a request to a model would silently have `{}` in place of the messages. */
   toJSON(): never {
     throw new NonRetryableError(
       "ctx.history is not an array; use await ctx.history.slice() or ctx.history.last(count)",

@@ -18,16 +18,21 @@ const COMMAND_OPTIONS = ["name", "description", "model", "idle_seconds", "record
 
 /** The definition of an agent that does not exist yet. An existing one is never changed. */
 export interface AgentOptions {
+  /** The name that users see. The default is the ID. */
   name?: string;
+  /** What the agent does. */
   description?: string;
+  /** Its `ctx.prompt`. A worker with a version uses its own, unless an operator has overridden it. */
   prompt?: string;
+  /** Its `ctx.model`, with the same rule. */
   model?: string;
   /** Each task is one turn of a conversation. */
   conversation?: boolean;
-  /** Deletes a conversation this long after its last turn. */
+  /** Deletes a conversation this long after its last turn. By default it is kept. */
   idleSeconds?: number;
+  /** Stores the responses from `ctx.baseUrl`, so that model calls need no checkpoint. */
   replayModelCalls?: boolean;
-  /** How long its completed tasks can be backtested. */
+  /** How long its completed tasks can be backtested; 0 by default, and at most 365. */
   recordDays?: number;
   /** Every model call uses `ctx.baseUrl`. Without it, a checkpoint that a backtest does not run may hide a change. */
   gatewayOnly?: boolean;
@@ -35,7 +40,7 @@ export interface AgentOptions {
   childTaskTypes?: readonly string[];
   /** The agents whose conversations it may reach with `ctx.conversation`. */
   conversationAgents?: readonly string[];
-  /** How long it may compensate after a cancellation. */
+  /** How long it may compensate after a cancellation; 0 by default, and at most 3,600. */
   cancelGraceSeconds?: number;
   /** Gives it `ctx.directory`. This is an option of the worker, and not of the stored definition. */
   directory?: boolean | DirectoryOptions;

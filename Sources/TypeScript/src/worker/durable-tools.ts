@@ -12,6 +12,7 @@ import { branchOf } from "./place.ts";
 import { approvalStatus, type ToolApproval, type ToolCall } from "./tool-approvals.ts";
 import { describeToolCall, plainInput } from "./tool-calls.ts";
 
+/** The options of `durableTools`. */
 export interface DurableToolsOptions<Name = string> {
   /** The tools whose input and result the holder of a conversation token sees. */
   public?: readonly Name[];
@@ -25,6 +26,7 @@ export interface DurableToolsOptions<Name = string> {
   once?: readonly Name[];
   /** The AI SDK's option of this name. Pass it here, so that `user-approval` creates an approval request. */
   toolApproval?: ToolApproval;
+  /** Applies to every tool, as for `ctx.step`. */
   retry?: RetryPolicy;
 }
 
@@ -34,6 +36,9 @@ const approvalCounts = new WeakMap<Branch, Map<string, number>>();
 /**
  * Returns the tools with each call as a checkpoint. The model gets the files in a tool's result. The agent needs
  * `replayModelCalls`.
+ * @param ctx The context of the code that runs the model.
+ * @param tools The AI SDK's tools, by name.
+ * @param options Which tools are read-only, run once or are public.
  */
 export function durableTools<Tools extends Record<string, object>>(
   ctx: Context,

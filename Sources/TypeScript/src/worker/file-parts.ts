@@ -4,21 +4,31 @@ import { type FileReference, filesIn, idOfPlaceholder, PLACEHOLDER_SCHEME, place
 import { isDetectable, isRasterImage } from "../values/file-names.ts";
 import { type Json, parse, stringify } from "../values/json.ts";
 
+/** A file in a message of the AI SDK. */
 export interface FilePart {
+  /** The kind of part. */
   type: "file";
   /** The Base64 of a placeholder. */
   data: string;
+  /** That of an image, and otherwise `application/pdf`. The gateway uses the file's real type. */
   mediaType: string;
+  /** The file's name. */
   filename: string;
 }
 
+/** Text in a message of the AI SDK. */
 interface TextPart {
+  /** The kind of part. */
   type: "text";
+  /** The user's text, or the description of a file. */
   text: string;
 }
 
+/** A user's message for the AI SDK. */
 export interface UserMessage {
+  /** Who has written it. */
   role: "user";
+  /** The text, and then a part for each file. */
   content: (TextPart | FilePart)[];
 }
 
@@ -28,7 +38,6 @@ const OPTIONAL_TYPES = ["image/heic", "image/heif", "audio/mpeg", "audio/mp3", "
 
 /**
  * A part of a message of the AI SDK, for a model at `ctx.baseUrl`.
- *
  * @param file A file of this task or conversation.
  */
 export function filePart(file: FileReference): FilePart {
@@ -39,7 +48,6 @@ export function filePart(file: FileReference): FilePart {
 
 /**
  * A user's message for the AI SDK, as in `userMessage(ctx.message, ctx.files)`. It is small enough for `ctx.history`.
- *
  * @param text It may be empty if there are files.
  * @param files Files of this task or conversation. One that no model reads, such as an archive, is described in text.
  */

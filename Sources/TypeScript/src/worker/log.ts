@@ -6,6 +6,7 @@ import type { Lease } from "../transport/lease.ts";
 import { clean } from "../values/text.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
+/** Gets a worker's log lines. `console` is one. */
 export type Logger = Record<LogLevel, (message: string) => void>;
 
 const INTERVAL_MILLISECONDS = 250;

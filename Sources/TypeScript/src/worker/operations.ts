@@ -17,33 +17,48 @@ import { digest, digestOfValue } from "../values/text.ts";
 /** Seconds, or a point in time. */
 export type When = number | Date;
 
+/** The options of `ctx.receive`. */
 export interface ReceiveOptions extends Pick<WaitOptions, "signal"> {
+  /** Seconds or a date. By default there is none. */
   timeout?: When;
 }
 
+/** The options of `ctx.select`. */
 export interface SelectOptions extends ReceiveOptions {
+  /** IDs from `ctx.spawn`. */
   children?: readonly string[];
 }
 
+/**
+ * What has ended a `ctx.select`. Its `kind` is a message with `topic`, `value` and `sentBy`, a child with its `task`,
+ * or the timeout.
+ */
 export type Selected =
   | { kind: "message"; topic: string; value: Json; sentBy: string }
   | { kind: "child"; task: Task }
   | { kind: "timeout" };
 
+/** The options of `ctx.approval`. */
 export interface ApprovalOptions extends WaitOptions {
+  /** What the user reads. The default is the request's name. */
   subject?: string;
   /** A decision holds only for these. Compute them from parameters and checkpoints. */
   details?: object;
+  /** Seconds or a date. By default there is none. */
   timeout?: When;
   /** Lets the holder of a conversation token see and decide the request. */
   public?: boolean;
 }
 
+/** A granted approval request. */
 export interface Approval {
+  /** Who has approved it. */
   approvedBy: string;
+  /** The reason that they gave, or empty. */
   reason: string;
 }
 
+/** The options of `ctx.spawn`. */
 export interface SpawnOptions extends TaskFields {
   /** The child's `ctx.files`. A path identifies the child in a replay, which does not read that file again. */
   files?: Iterable<FileInput>;
@@ -53,10 +68,13 @@ export interface SpawnOptions extends TaskFields {
   key?: Key;
 }
 
+/** The options of an agent's message. It takes no `description`, `target`, `secret` or concurrency key. */
 export interface ReportOptions extends TaskFields {
   /** The new turn's `ctx.files`, as for `ctx.spawn`. */
   files?: Iterable<FileInput>;
+  /** Shows the turn to the holders of the conversation's tokens. */
   public?: boolean;
+  /** Identifies the call in a replay, in place of its value and fields. */
   key?: Key;
 }
 

@@ -18,6 +18,7 @@ import { branchOf, type Place } from "./place.ts";
 
 const ASK_SECONDS = 300;
 
+/** The options of `OtherConversation.ask`. */
 export interface AskOptions extends operations.ReportOptions {
   /** When `ask` stops waiting. The default is 300 seconds. */
   timeout?: operations.When;
@@ -43,7 +44,6 @@ export class OtherConversation {
 
   /**
    * The state after the last completed turn, as a checkpoint. It is empty if the conversation does not exist.
-   *
    * @param options `key` identifies the call in a replay, as for `ctx.step`.
    */
   state(options: { key?: Key } = {}): Promise<Record<string, Json>> {
@@ -57,7 +57,6 @@ export class OtherConversation {
 
   /**
    * Adds a turn once, whatever is retried or replayed, and returns its task's ID.
-   *
    * @param value The turn's `ctx.message`.
    * @param options The fields of the turn's task, its `files`, and the `key` of this call.
    */
@@ -68,7 +67,6 @@ export class OtherConversation {
   /**
    * Sends a message, waits without a slot, and returns what the agent returns. Throws `TaskFailed` unless the turn
    * completes, and an error named `TimeoutError` after the timeout, which does not cancel the turn.
-   *
    * @param value The turn's `ctx.message`.
    * @param options Those of `send`, and `timeout`.
    */

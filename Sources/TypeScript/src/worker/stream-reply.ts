@@ -9,9 +9,11 @@ const FINISH_REASONS = ["stop", "tool-calls", "length", "content-filter"];
 
 /** What `streamText` returns. */
 interface StreamedText {
+  /** The stream of all its parts. */
   fullStream: AsyncIterable<{ type: string }>;
 }
 
+/** The options of `streamReply`. */
 export interface StreamReplyOptions extends Pick<StepOptions, "key" | "retry" | "readOnly" | "input"> {
   /** Also emits the model's reasoning, which a chat's visitor then sees. */
   reasoning?: boolean;
@@ -20,8 +22,12 @@ export interface StreamReplyOptions extends Pick<StepOptions, "key" | "retry" | 
 }
 
 /**
- * A checkpoint that emits the text as it arrives, and returns all of it. If the stream fails or breaks off, it throws, and
- * the next attempt replaces what it has emitted.
+ * A checkpoint that emits the text as it arrives, and returns all of it. If the stream fails or breaks off, it throws,
+ * and the next attempt replaces what it has emitted.
+ * @param ctx The caller's context.
+ * @param name The checkpoint's name.
+ * @param start Calls the AI SDK's `streamText` with the checkpoint's context.
+ * @param options What else to emit, and the checkpoint's options.
  */
 export function streamReply(
   ctx: Context,

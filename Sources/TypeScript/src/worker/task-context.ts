@@ -6,28 +6,43 @@ import type { ConversationHistory, Turn, UnfinishedTurn } from "./conversation.t
 
 /** The part of a context that describes its task and its turn. */
 export class TaskContext<Parameters> {
+  /** The task's ID. */
   readonly taskId: string;
+  /** The ID of the task's parent. */
   readonly parentId: string | null;
+  /** The step's ID in the task's plan. */
   readonly stepId: string;
+  /** The agent's ID. */
   readonly agent: string;
   /** From 1. It also increases after a suspension or a resume. */
   readonly attempt: number;
+  /** The task's title. */
   readonly title: string;
+  /** The task's description. */
   readonly description: string;
+  /** The task's type. */
   readonly taskType: string;
+  /** The task's target, such as a URL or `upload:ID`. */
   readonly target: string | null;
+  /** Who has created the task. */
   readonly createdBy: string;
   /** The label that the application has given to this task, its conversation or an ancestor. */
   readonly customer: string | null;
+  /** The task's parameters. Their type is not validated. */
   readonly parameters: Parameters;
   /** The results of the steps and tasks that this step needs. */
   readonly inputs: Record<string, Json>;
   /** The files that the task was submitted with, or those of the turn's message. */
   readonly files: readonly File[];
+  /** The agent's prompt, from its definition or from the code of the worker's version. */
   readonly prompt: string;
+  /** The agent's model, likewise. */
   readonly model: string;
+  /** The task's deadline in RFC 3339. */
   readonly deadline: string | null;
+  /** What was left of the task's budget when the attempt began. */
   readonly budgetLeftUsd: number | null;
+  /** The W3C trace context, as the parent of your spans. */
   readonly traceparent: string | null;
   /** Whether this is a turn that conversation tokens may read. */
   readonly isPublic: boolean;
@@ -74,6 +89,7 @@ export class TaskContext<Parameters> {
     return this.#requireTurn().start.sender;
   }
 
+  /** The key of this turn's conversation. */
   get conversationKey(): string {
     return this.#requireTurn().start.key;
   }
@@ -83,7 +99,10 @@ export class TaskContext<Parameters> {
     return this.#requireTurn().start.turn;
   }
 
-  /** Its changes commit with the turn's result. It is read-only inside a checkpoint, as is `history`. */
+  /**
+   * The conversation's state. Its changes commit with the turn's result. It is read-only inside a checkpoint, as is
+   * `history`.
+   */
   get state(): Record<string, Json> {
     return this.#requireTurn().state;
   }
@@ -92,6 +111,7 @@ export class TaskContext<Parameters> {
     this.#requireTurn().state = state;
   }
 
+  /** The conversation's history, with the same rules as `state`. */
   get history(): ConversationHistory {
     return this.#requireTurn().history;
   }

@@ -28,30 +28,31 @@ const SHUTDOWN_POLL_MILLISECONDS = 20;
 const RELEASE_SECONDS = 5;
 const DAY_SECONDS = 86_400;
 
+/** The options of `new Worker`. */
 export interface WorkerOptions extends ConnectionOptions {
   /** Names the code; the default is `AMAS_VERSION`. A step stays with the version that first claims it. */
   version?: string;
   /** Continues after a small `readOnly` checkpoint without waiting for its commit. Effects still wait for it. */
   runAhead?: boolean;
-  /** With "only" it runs nothing else, and so needs no production credentials. */
+  /** With "only" it runs nothing else, and so needs no production credentials; "never" is the reverse. */
   backtests?: "only" | "never";
-  /** Shown in `amas workers`. */
+  /** Shown in `amas workers`. The default has the host and the process ID. */
   name?: string;
   /** The error classes that checkpoints restore, so that `instanceof` works. Prefer an object, as in `{ CardDeclined }`. */
   errors?: KnownErrors;
-  /** The default writes to the standard error. */
+  /** The default writes to the standard error, and null nowhere. */
   logger?: Logger | null;
-  /** Steps at once. */
+  /** How many steps run at once; 16 by default. */
   slots?: number;
-  /** How long a dead worker keeps its steps. */
+  /** How long a dead worker keeps its steps; 3 by default, which is the least. */
   leaseSeconds?: number;
-  /** How long running steps may take at shutdown. */
+  /** How long running steps may take at shutdown; 20 by default. */
   graceSeconds?: number;
-  /** How long a failure waits for the checkpoints that run beside it. */
+  /** How long a failure waits for the checkpoints that run beside it; 30 by default. */
   settleSeconds?: number;
-  /** How long a waiting agent stays in memory. */
+  /** How long a waiting agent stays in memory; 5 by default. */
   idleSeconds?: number;
-  /** How long a blocked event loop keeps its steps. */
+  /** How long a blocked event loop keeps its steps; 300 by default. */
   blockedSeconds?: number;
 }
 
@@ -65,9 +66,13 @@ const NUMBERS = {
 };
 type Numbers = Record<keyof typeof NUMBERS, number>;
 
+/** Runs the agents that `agent` registers. */
 export class Worker {
+  /** The queue whose steps it claims. */
   readonly queue: string;
+  /** Its name in `amas workers`. */
   readonly name: string;
+  /** The version of its code. */
   readonly version: string | undefined;
   /** @internal */
   readonly settings: RunnerSettings & Numbers;
@@ -78,7 +83,11 @@ export class Worker {
   #stopRequests = 0;
   #onStop?: () => void;
 
-  /** It connects only in `run`, so a test can import the agents without credentials. */
+  /**
+   * It connects only in `run`, so a test can import the agents without credentials.
+   * @param queue The queue whose steps it claims.
+   * @param options Its version, connection and limits.
+   */
   constructor(queue: string, options: WorkerOptions = {}) {
     const others = ["version", "runAhead", "backtests", "name", "errors", "logger", "url", "token", "tls"];
     checkOptions("Worker", options, [...others, ...Object.keys(NUMBERS)]);
@@ -109,7 +118,12 @@ export class Worker {
     this.#connection = options;
   }
 
-  /** Registers an agent, and a task type of the same name. */
+  /**
+   * Registers an agent, and a task type of the same name.
+   * @param id 1 to 64 characters of a-z, 0-9 and `_`.
+   * @param run The agent's function. Its value is the task's `data`.
+   * @param options The agent's definition.
+   */
   agent<Parameters = Json>(id: string, run: Action<unknown, Parameters>, options: AgentOptions = {}): this {
     if (typeof run !== "function") throw new TypeError("register an agent as worker.agent(id, function, options)");
     if (!AGENT_ID.test(id)) throw new RangeError(`the agent ID "${id}" must be 1 to 64 characters of a-z, 0-9 and _`);
