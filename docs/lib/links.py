@@ -1,6 +1,8 @@
 """Finds the relative links in Markdown files, and those whose target file or anchor does not exist."""
 
 import functools
+import html
+import os
 import re
 from collections import Counter
 from collections.abc import Iterator
@@ -18,9 +20,13 @@ CODE_SPAN = re.compile(r"(`+)[^\n]+?\1")
 LINK = re.compile(r"\]\(<?([^\s)>]+)|^ {0,3}\[[^\]^]+\]: +<?([^\s>]+)", re.MULTILINE)
 
 
+def blank_code(text: str) -> str:
+    """Code blocks become empty lines, so that line numbers are unchanged."""
+    return FENCED_BLOCK.sub(lambda block: "\n" * block[0].count("\n"), text)
+
+
 def prose(path: Path) -> str:
-    """The text of a file with code blocks blanked, so that line numbers are unchanged."""
-    return FENCED_BLOCK.sub(lambda block: "\n" * block[0].count("\n"), path.read_text(encoding="utf-8"))
+    return blank_code(path.read_text(encoding="utf-8"))
 
 
 def slug(heading: str) -> str:
@@ -81,3 +87,20 @@ def removed(docs: Path, record: Path) -> Iterator[str]:
             yield f"docs/{name} was removed, but others may link to it; keep a page that links to its new place"
         elif missing := [anchor for anchor in kept if anchor not in anchors(docs / name)]:
             yield f'docs/{name} lost anchors that others may link to: {", ".join(missing)}; keep each as <a id="...">'
+
+
+def broken_in_site(site: Path) -> Iterator[str]:
+    """Checks the HTML, because the generator sees neither its theme's links nor what a page loads."""
+    texts = {page: page.read_text(encoding="utf-8") for page in site.rglob("*.html") if page.name != "404.html"}
+    anchors = {page: set(re.findall(r'<\w[^<>]* (?:id|name)="([^"]+)"', text)) for page, text in texts.items()}
+    for page, text in texts.items():
+        for tag, link in set(re.findall(r'<(\w+)[^<>]*?\s(?:href|src)="([^"]*)"', text)):
+            url = urlsplit(html.unescape(link))
+            target = Path(os.path.normpath(page.parent / unquote(url.path))) if url.path else page
+            if url.netloc and tag != "a":
+                yield f"{page.relative_to(site)} loads {link} from another host"
+            elif not url.scheme and not url.netloc:
+                if target not in anchors and not target.exists():
+                    yield f"{page.relative_to(site)}: broken link {link}: no such file"
+                elif url.fragment and unquote(url.fragment) not in anchors.get(target, ()):
+                    yield f"{page.relative_to(site)}: broken link {link}: no such anchor"

@@ -1,4 +1,4 @@
-"""The checks of docs/generate, and the option groups of the command-line reference."""
+"""The checks of docs/generate and docs/site, and the option groups of the command-line reference."""
 
 import importlib
 from pathlib import Path
@@ -76,7 +76,7 @@ def test_options_that_many_commands_take_together_are_stated_once(load):
     commands, references = load("commands"), load("references")
     url, timeout, force = (commands.Argument(name, "", name) for name in ("--url", "--timeout", "--force"))
     task = commands.Argument("<id>", "", None)
-    clients = [commands.Command(f"amas c{number}", "", [], "", [task, url, timeout], []) for number in range(5)]
+    clients = [commands.Command(f"amas c{number}", "", [], "", [task, url, timeout], []) for number in range(8)]
     other = commands.Command("amas other", "", [], "", [timeout, force], [])
     groups = references.option_groups(commands.Command("amas", "", [], "", [], [other, *clients]))
     assert [group.options for group in groups] == [[url, timeout]]
@@ -85,3 +85,34 @@ def test_options_that_many_commands_take_together_are_stated_once(load):
         "Common options: [`--url`, `--timeout`](#--url---timeout).",
     ]
     assert list(references.command_blocks(other, groups))[-1] == references.argument_table([timeout, force])
+
+
+@pytest.mark.parametrize(
+    ("source", "converted"),
+    [
+        ("## `a.b` c\n## `a.b` c", "## `a.b` c { #ab-c }\n## `a.b` c { #ab-c-1 }"),
+        (
+            "```python\n# a\n```\n\n```ts\nb\n```",
+            '\n=== "Python"\n\n    ```python\n    # a\n    ```\n\n\n=== "TypeScript"\n\n    ```ts\n    b\n    ```\n',
+        ),
+        ("```python\na\n```\n\nOr:\n\n```ts\nb\n```", None),
+        ("A:\n1. b\n   - c\n\n```yaml\n  - d\n```", "A:\n\n1. b\n    - c\n\n```yaml\n  - d\n```"),
+        ("1. a\n\n   ```sh\n   b\n   ```", "1. a\n\n    ```sh\n    b\n    ```"),
+        ("| `a\\|b` | c\\|d |", "| `a|b` | c\\|d |"),
+    ],
+    ids=["anchors", "tabs", "no pair", "lists", "code in a list", "bars"],
+)
+def test_the_site_reads_githubs_markdown(load, source, converted):
+    assert load("site_markdown").convert(source) == (converted or source)
+
+
+def test_the_site_fails_on_broken_links_and_on_other_hosts(load, tmp_path):
+    (tmp_path / "a.html").write_text(
+        '<a id="x"></a><a href="#x"></a><a href="a.html#y"></a><a href="b.html"></a>'
+        '<a href="https://example.com"></a><script src="//example.com/c.js"></script>'
+    )
+    assert sorted(load("links").broken_in_site(tmp_path)) == [
+        "a.html loads //example.com/c.js from another host",
+        "a.html: broken link a.html#y: no such anchor",
+        "a.html: broken link b.html: no such file",
+    ]
