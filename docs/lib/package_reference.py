@@ -92,7 +92,8 @@ def _entry(name: str, member: griffe.Object | griffe.Alias) -> Entry:
 def _class_entry(name: str, target: griffe.Class) -> Entry:
     bases = ", ".join(str(base) for base in target.bases if isinstance(base, str) or "._" not in base.canonical_path)
     entry = Entry(name, f"class {name}({bases})" if bases else f"class {name}", _text(target))
-    if isinstance(constructor := target.members.get("__init__"), griffe.Function):
+    members = {**target.members, **target.inherited_members}
+    if "__init__" in members and isinstance(constructor := _target(members["__init__"]), griffe.Function):
         entry.text = "\n\n".join(filter(None, [entry.text, _text(constructor)]))
         # A constructor without a description is called only by the package.
         if constructor.docstring or "**Arguments:**" in entry.text:
@@ -103,7 +104,7 @@ def _class_entry(name: str, target: griffe.Class) -> Entry:
         if isinstance(section, griffe.DocstringSectionAttributes)
         for attribute in section.value
     }
-    for key, member in {**target.members, **target.inherited_members}.items():
+    for key, member in members.items():
         if key.startswith("_"):
             continue
         each = _target(member)
