@@ -59,7 +59,11 @@ function documentation(declarations: readonly TS.Node[]): string {
         const text = type + markdown(tag.comment);
         return `**${label}:**${text.startsWith("```") ? "\n\n" : " "}${text}`;
       });
-    return [markdown(comment.comment), parameters.length ? `**Arguments:**\n\n${parameters.join("\n")}` : "", ...others];
+    return [
+      markdown(comment.comment),
+      parameters.length ? `**Arguments:**\n\n${parameters.join("\n")}` : "",
+      ...others,
+    ];
   });
   return [...new Set(blocks)].filter(Boolean).join("\n\n");
 }
