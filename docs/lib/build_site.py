@@ -38,7 +38,7 @@ def name_of(source: Path) -> Path:
     """Where a file or directory of the repository is in the site. Code and directories become pages."""
     name = source.relative_to(ROOT)
     if source.is_dir():
-        return name / "index.md"
+        return name / "directory-listing.md"
     if source.name == "README.md":
         return name.with_name("index.md")
     return name if source.suffix in {".md", *IMAGES} else name.with_name(f"{name.name.replace('.', '-')}.md")
@@ -70,7 +70,7 @@ def collect() -> tuple[dict[Path, str], set[Path]]:
             return link
         if not target.is_relative_to(ROOT) or not target.exists():
             sys.exit(f"error: {source.relative_to(ROOT)}: broken link {link}: no such file in the repository")
-        pending.append(target / "README.md" if (target / "README.md").exists() else target)
+        pending.append(target)
         path = quote(os.path.relpath(name_of(target), name_of(source).parent))
         return f"{path}#{fragment}" if (fragment := urlsplit(link).fragment) else path
 

@@ -25,7 +25,8 @@ def problems(generated: dict[str, str]) -> Iterator[str]:
         yield from links.broken(ROOT, page)
     listed = {target for _, _, target in links.relative_links(ROOT, INDEX)}
     for page in pages:
-        if page != INDEX and page not in listed:
+        # The README of an example belongs to the project that `amas new` creates.
+        if page != INDEX and page not in listed and not page.is_relative_to(ROOT / "docs/examples"):
             yield f"{page.relative_to(ROOT)} is missing from docs/README.md; add a row that says what it answers"
     yield from lengths.problems(ROOT)
     yield from links.removed(ROOT / "docs", ROOT / "docs/lib/kept-anchors.txt")
