@@ -1625,7 +1625,9 @@ export interface Schemas {
     "deadline_seconds"?: number;
     "depends_on"?: Array<string>;
     "description"?: string;
-    "files"?: Array<Schemas["File"] | string>;
+    "files"?: Array<{
+      "id": string;
+    } | string>;
     "max_attempts"?: number;
     "on_budget"?: "fail" | "approval";
     "on_deadline"?: "fail" | "cancel";
@@ -1664,7 +1666,9 @@ export interface Schemas {
     "customer"?: string;
     "deadline_seconds"?: number;
     "description"?: string;
-    "files"?: Array<Schemas["File"] | string>;
+    "files"?: Array<{
+      "id": string;
+    } | string>;
     "if_busy"?: "interrupt" | "queue" | "reject" | "steer";
     "max_attempts"?: number;
     "on_budget"?: "fail" | "approval";
