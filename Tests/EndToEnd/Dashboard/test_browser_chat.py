@@ -118,6 +118,17 @@ def test_a_visitor_retries_rates_decides_and_starts_a_new_chat(cluster, page, ex
     assert first["customer"] and first["customer"] == second["customer"]
 
 
+def test_the_page_shows_that_its_site_refuses_a_token(page, example):
+    for refusal, text in [
+        ({"status": 302, "headers": {"Location": "/login"}}, "Log in to chat."),
+        ({"status": 401}, "Log in to chat."),
+        ({"status": 429}, "Too many requests. Try again later."),
+    ]:
+        page.route("**/token", lambda route, _, refusal=refusal: route.fulfill(**refusal))
+        page.goto(example)
+        expect(page.get_by_role("status")).to_have_text(text)
+
+
 def test_a_reply_survives_a_reload_and_the_death_of_its_worker_and_node(cluster, page, start, tmp_path):
     def send(text):
         page.get_by_label("Message").fill(text)
