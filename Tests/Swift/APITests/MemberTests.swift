@@ -28,6 +28,20 @@ struct MemberTests {
         }
     }
 
+    @Test("the obstacle of a member may vanish at any moment of a request")
+    func vanishingObstacle() async throws {
+        try await TestNode.run { node async throws in
+            node.cluster.foundMembers(1)
+            _ = try await node.post(Self.members, #"{"member_id":4,"peer_address":"127.0.0.1:7124"}"#)
+            var reasons: Set<String?> = []
+            for statuses in 0..<16 {
+                node.cluster.behaviour.withLock { ($0.joining, $0.statusesWithJoining) = ([NodeID(4)], statuses) }
+                reasons.insert(try await node.get("/api/v1/cluster").json["waits_for"]?.stringValue)
+            }
+            #expect(reasons == [nil, "n4 is unreachable"])
+        }
+    }
+
     @Test("what would stop the cluster is refused, with the reason")
     func quorum() async throws {
         try await TestNode.run { node async throws in

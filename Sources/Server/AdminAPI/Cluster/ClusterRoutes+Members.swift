@@ -230,7 +230,7 @@ extension ClusterRoutes {
             json.name("member_ids")
             json.array(of: change.subjects) { $0.integer($1.rawValue) }
             json.field("done", isDone)
-            let own = goal == .taken ? nil : change.subjects.lazy.compactMap { self.obstacle(of: $0) }.first
+            let own = goal == .taken ? nil : firstObstacle(of: change.subjects)
             json.field("waits_for", own ?? (isDone ? nil : cluster.membershipObstacle))
             json.field("voters", change.voters.count)
             json.field("tolerance_before", change.toleranceBefore)
@@ -246,6 +246,11 @@ extension ClusterRoutes {
         let state = cluster.state
         guard let member = state.member(id) else { return nil }
         return cluster.status?.members.obstacle(of: member, in: state)?.description(of: cluster.name(of: id))
+    }
+
+    /// Each obstacle is read once, because it can vanish at any moment. A lazy `compactMap` would read it again, and trap.
+    func firstObstacle(of members: [NodeID]) -> String? {
+        members.compactMap(obstacle(of:)).first
     }
 
     private func knownMember(_ call: Call) throws(Problem) -> MemberView {

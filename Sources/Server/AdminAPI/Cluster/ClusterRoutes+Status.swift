@@ -34,8 +34,7 @@ extension ClusterRoutes {
             let changing = state.members.filter { !members.isSettled($0, in: state) }.map(\.id)
             json.name("changing")
             json.array(of: changing) { $0.integer($1.rawValue) }
-            json.field(
-                "waits_for", changing.lazy.compactMap { self.obstacle(of: $0) }.first ?? cluster.membershipObstacle)
+            json.field("waits_for", firstObstacle(of: changing) ?? cluster.membershipObstacle)
             json.name("alarms")
             json.array(of: alarms(in: status, state)) { json, alarm in
                 json.object {

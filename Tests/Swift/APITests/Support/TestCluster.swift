@@ -24,6 +24,9 @@ final class TestCluster: ClusterService {
         var unreadyReason: String?
         /// Of these only this node is heard.
         var voters: [NodeID] = [NodeID(1)]
+        /// Learners that the next `statusesWithJoining` statuses list, and later ones do not.
+        var joining: [NodeID] = []
+        var statusesWithJoining = 0
         var hasRecovered = true
         var proposals: [Command.OneOf_Body] = []
         /// What this node has, while it is behind the log; a strong read ends that.
@@ -99,9 +102,13 @@ final class TestCluster: ClusterService {
 
     var status: ClusterStatus? {
         let index = state.index
+        let membership = behaviour.withLock { behaviour in
+            defer { behaviour.statusesWithJoining -= 1 }
+            return Membership(voters: behaviour.voters, joining: behaviour.statusesWithJoining > 0 ? behaviour.joining : [])
+        }
         let server = ServerStatus(
             id: NodeID(1), standing: Standing(role: .leader, term: Term(1), leader: NodeID(1)),
-            membership: Membership(voters: behaviour.withLock { $0.voters }), lastIndex: index, firstIndex: LogIndex(1),
+            membership: membership, lastIndex: index, firstIndex: LogIndex(1),
             commitIndex: index,
             durableIndex: index, appliedIndex: index, snapshotIndex: .zero, peers: [],
             millisecondsSinceLeaderContact: 0,

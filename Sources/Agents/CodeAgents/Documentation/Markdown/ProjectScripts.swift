@@ -11,8 +11,8 @@ struct ProjectScripts {
     /// The first target that the makefile does not have. Patterns and included files can make any target.
     func missingTarget(_ arguments: [String]) -> String? {
         let names = ["GNUmakefile", "makefile", "Makefile"]
-        guard let bytes = names.lazy.compactMap({ project.bytes(of: $0, from: folder, limit: limits.fileBytes) }).first
-        else { return nil }
+        let makefiles = names.compactMap { project.bytes(of: $0, from: folder, limit: limits.fileBytes) }
+        guard let bytes = makefiles.first else { return nil }
         var targets: Set<String> = []
         for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") {
             if line.hasPrefix("include") || line.hasPrefix("-include") || line.contains("$(eval") { return nil }
