@@ -23,13 +23,15 @@ extension LinkTable {
         for link in links.values { publish(link) }
     }
 
-    /// Traffic in both directions, such as heartbeats and their responses, already shows both sides that the link works.
-    /// The dialled connection receives only pongs, so it still needs a few within the silence limit.
+    /// Traffic in both directions already shows both sides that the link works: heartbeats and their responses, or a
+    /// ping of either side and its pong. The dialled connection receives only pongs, so it still needs a few within the
+    /// silence limit.
     private func needsPing(
         _ connection: PeerConnection, of link: Link?, since previousTick: NIODeadline, now: NIODeadline
     ) -> Bool {
         guard let inbound = link?.accepted, inbound !== connection, connection.roundTrip.smoothed != nil,
-            connection.lastSent > previousTick, inbound.lastHeard > previousTick
+            max(connection.lastSent, inbound.lastSent) > previousTick,
+            max(connection.lastHeard, inbound.lastHeard) > previousTick
         else { return true }
         let silence: TimeAmount = now - connection.lastHeard
         return silence.nanoseconds >= limits.silenceLimit.nanoseconds / 8

@@ -38,7 +38,7 @@ final class PeerConnection: ChannelInboundHandler {
     private var remoteAddress: SocketAddress?
     private(set) var roundTrip = RoundTrip()
     private(set) var lastHeard: NIODeadline = .now()
-    /// When application frames were last written.
+    /// When a frame was last written.
     private(set) var lastSent: NIODeadline = .distantPast
     /// Frames and bytes that came in and that the owner has not counted yet.
     private var uncounted = (frames: UInt64(0), bytes: UInt64(0))
@@ -284,6 +284,7 @@ final class PeerConnection: ChannelInboundHandler {
     /// Sends one of the transport's own frames, past the queue. May end the connection before it returns.
     func write(_ kind: FrameKind, _ payload: ByteBuffer) {
         guard let context, phase != .ended else { return }
+        lastSent = .now()
         context.writeAndFlush(wrapOutboundOut(frame(kind, payload)), promise: nil)
     }
 

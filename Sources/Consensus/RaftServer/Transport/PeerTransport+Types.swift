@@ -36,7 +36,7 @@ extension PeerTransport {
         /// What the hello tells others to dial. Nil: the address that was bound.
         public var advertised: PeerAddress?
         public var limits: Limits
-        /// False: every incoming connection is closed unread.
+        /// False for a node without peers: every incoming connection is closed unread, and no link is watched.
         public var acceptsPeers: Bool
 
         public init(

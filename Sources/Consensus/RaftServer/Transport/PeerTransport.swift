@@ -236,7 +236,7 @@ public final class PeerTransport: Sendable {
             let address = PeerAddress(host: listen.host, port: server.localAddress?.port ?? listen.port)
             let table = try self.makeTable(on: loop, bound: address, security)
             box.value = table
-            self.startTicking(table)
+            if self.configuration.acceptsPeers { self.startTicking(table) }
             try server.syncOptions?.setOption(.autoRead, value: true)
             return Running(
                 group: group, table: NIOLoopBound(table, eventLoop: loop), server: server, bound: address)
