@@ -101,6 +101,8 @@ public struct NodeConfiguration: Sendable {
     var isLocal = false
     /// False: running tasks are cancelled at once when the node stops. Not a setting.
     var awaitsTasksOnStop = true
+    /// False for a node that is only used with its key, which saves hashing a password. Not a setting.
+    var createsFirstUser = true
 
     public var name: String { members.first { $0.id == node }?.name ?? "node\(node)" }
 }

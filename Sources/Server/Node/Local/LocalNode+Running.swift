@@ -30,7 +30,7 @@ extension LocalNode {
         }
     }
 
-    /// A temporary node is used with its key only, so it need not wait for the first user.
+    /// A temporary node is used with its key only, and has no users.
     private func isReady(_ cluster: Cluster) -> Bool {
         guard let status = cluster.status, status.unreadyReason == nil else { return false }
         return isTemporary || cluster.state.hasUsers

@@ -71,6 +71,7 @@ public struct LocalNode: Sendable {
         var configuration = try NodeConfiguration.load(sources)
         configuration.isLocal = true
         configuration.awaitsTasksOnStop = !isTemporary
+        configuration.createsFirstUser = !isTemporary
         return configuration
     }
 

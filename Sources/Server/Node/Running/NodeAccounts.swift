@@ -45,7 +45,8 @@ struct NodeAccounts {
         {
             _, period in .sleep(await checkpoints.signIfDue(lastPeriod: &period))
         }
-        services = [signing, administrator.duty].map { duty in
+        let duties = configuration.createsFirstUser ? [signing, administrator.duty] : [signing]
+        services = duties.map { duty in
             BackgroundService(until: .closeClients) { await duty.run(on: cluster, logger: logger) }
         }
         policy = configuration.accessServers.policy.map { PolicyAgent($0, client: client, logger: logger) }
