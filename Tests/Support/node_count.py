@@ -1,7 +1,7 @@
 """A pytest plugin that gives a suite's shared cluster one node, unless a test is marked `three_nodes`.
 
 A session fixture that starts the cluster requests `node_count`. The marked tests run last, so it starts at most twice.
-With --all, every test gets three nodes.
+Tests that do not use it run first, while no cluster idles beside them. With --all, every test gets three nodes.
 """
 
 import os
@@ -26,7 +26,7 @@ def pytest_generate_tests(metafunc):
 # This must follow the suite's own order, which it keeps within each group.
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
-    items.sort(key=count_for)
+    items.sort(key=lambda item: count_for(item) if "node_count" in item.fixturenames else 0)
 
 
 @pytest.fixture(scope="session")

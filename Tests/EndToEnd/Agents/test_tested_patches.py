@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import subprocess
 import sys
 import sysconfig
@@ -27,22 +28,35 @@ def listed(output):
     return {title: re.findall(r"::(\w+)", items) for title, items in sections}
 
 
+@pytest.fixture(scope="session")
+def pytest_alone(tmp_path_factory):
+    """A compiled copy of pytest. In the tests' own environment, each run would compile it and load a dozen plugins."""
+    directory, installed = tmp_path_factory.mktemp("packages"), Path(sysconfig.get_path("purelib"))
+    for package in "pytest", "_pytest", "pluggy", "iniconfig", "packaging", "pygments":
+        for source in installed / package, *installed.glob(f"{package}-*.dist-info"):
+            shutil.copytree(source, directory / source.name)
+    shutil.copy(installed / "py.py", directory)
+    subprocess.run([sys.executable, "-S", "-m", "pytest", "--help"], cwd=directory, env={}, check=True)
+    return directory
+
+
 @pytest.fixture
-def library(project):
+def library(project, pytest_alone):
     """A package in src/, installed in editable mode in a virtual environment that has pytest."""
     project.add({"src/prices.py": AVERAGE, "tests/test_prices.py": TESTS})
     venv.create(project.path / ".venv", symlinks=True)
     (packages,) = project.path.glob(".venv/lib/*/site-packages")
-    (packages / "project.pth").write_text(f"{project.path / 'src'}\n{sysconfig.get_path('purelib')}\n")
+    (packages / "project.pth").write_text(f"{project.path / 'src'}\n{pytest_alone}\n")
     launcher = project.path / ".venv/bin/pytest"
     launcher.write_text(f"#!{launcher.with_name('python')}\nimport pytest\nraise SystemExit(pytest.main())\n")
     launcher.chmod(0o755)
+    project.packages = pytest_alone
     return project
 
 
 def run_tests(project, *writes, command="pytest -q", mounts=()):
     options = ["--test", command, "--apply"]
-    for path in sysconfig.get_path("purelib"), *mounts:
+    for path in project.packages, *mounts:
         options += ["--test-mount", str(path)]
     run, process = project.cli("code_review", [list(writes)], *options)
     (path,) = re.findall(r"^patch: (.*)", process.stderr, re.MULTILINE)

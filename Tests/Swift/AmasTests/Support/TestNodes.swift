@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import LoopbackClient
 import LoopbackServer
 import Testing
 
@@ -104,13 +105,10 @@ final class TestNodes: Sendable {
     private func request(_ method: String, _ id: Int, _ path: String, _ body: String = "") async throws -> (
         status: Int, body: String
     ) {
-        let arguments =
-            ["-s", "-m", "20", "-X", method, "-w", "\n%{http_code}", "-H", "Authorization: Bearer \(Self.key)"]
-            + (body.isEmpty ? [] : ["-H", "Content-Type: application/json", "-d", body]) + [url(id) + path]
-        let process = try BinaryProcess(arguments, executable: "/usr/bin/curl")
-        _ = await process.wait()
-        let lines = process.output.split(separator: "\n", omittingEmptySubsequences: false)
-        return (Int(lines.last ?? "") ?? 0, lines.dropLast().joined(separator: "\n"))
+        guard let connection = try? await RawConnection.open(port: ports[id - 1].http, lasting: 20) else { return (0, "") }
+        defer { connection.close() }
+        let reply = try? await connection.request(method, path, body: body.isEmpty ? nil : body, key: Self.key)
+        return (reply?.status ?? 0, reply?.text ?? "")
     }
 
     /// True as soon as the condition holds. A failed attempt counts as no.
