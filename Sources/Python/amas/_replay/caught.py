@@ -112,7 +112,10 @@ def follows(raised: Raised, branch: Branch, started: int) -> bool:
         return False
     origin = raised.call.branch
     was_handled = origin.is_finished and not origin.has_failed
-    return was_handled or branch in origin.lineage() or any(outer.started > raised.at for outer in _spawned(branch))
+    if was_handled or branch in origin.lineage() or any(outer.started > raised.at for outer in _spawned(branch)):
+        return True
+    # What happens inside a reaction is part of it, even if that checkpoint then fails.
+    return any(call.started > raised.at and call.branch in origin.lineage() for call in branch.enclosing_calls())
 
 
 def _spawned(branch: Branch) -> list[Branch]:
