@@ -116,7 +116,9 @@ class SlowWorld extends World {
     await sleep(Math.random() * 8);
     if (this.#kills > 0 && Math.random() < 0.1) throw new Error("the flush is lost");
     const isKilled = this.#kills < KILLS && (this.#kills === 0 || Math.random() < 0.2);
-    const count = isKilled ? Math.floor(Math.random() * operations.length) : operations.length;
+    // The loser of a race can write after the completion, where a kill would lose nothing.
+    const places = operations.findIndex((operation) => "complete" in operation) + 1 || operations.length;
+    const count = isKilled ? Math.floor(Math.random() * places) : operations.length;
     const kept = await this.#flush(operations.slice(0, count), send);
     if (!isKilled) return { results: kept };
     this.#kills++;
