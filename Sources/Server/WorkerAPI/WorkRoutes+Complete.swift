@@ -29,6 +29,8 @@ extension WorkRoutes {
         try fields.check()
         let completion = try completion(body, call)
         let lines = try logLines(body["lines"])
+        // Other nodes may have served the step's model calls, and this one may not have applied them yet.
+        if completion.dependsOnModelCalls { _ = try await newest() }
         do throws(Problem) {
             let step = try await readingLease(text, call)
             if case .failure(.diverged, _, _) = completion {

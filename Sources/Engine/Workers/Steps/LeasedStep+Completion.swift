@@ -16,6 +16,14 @@ extension LeasedStep {
         case wait(StepSuspended)
         /// The outcome of a dry replay.
         case replay(ReplayOutcomeCode, message: String)
+
+        /// A result states their cost, a failure may be due to the budget, and a backtest compares them.
+        package var dependsOnModelCalls: Bool {
+            switch self {
+            case .result, .failure, .replay: true
+            case .release, .approval, .wait: false
+            }
+        }
     }
 
     /// What a completion has done to the step. The raw values are labels of a metric.
