@@ -8,12 +8,13 @@ public enum StorageSchema {
     public static let migrations = [
         projection, tasks, archive, history, notifications, learning, files, integrations, deletion, rollups, directory,
         graph, throughput, journal, objects, teams, usage, streams, versions, receipts, attachments, customers,
+        journalCompression,
     ]
 
     /// How many of them a cluster of this machine version has: until it has risen, a node of the version before may have to go
     /// on with the database.
     static func count(machineVersion: UInt32) -> Int {
-        if machineVersion >= ClusterState.chatsSince { return 22 }
+        if machineVersion >= ClusterState.chatsSince { return 23 }
         if machineVersion >= ClusterState.workerVersionsSince { return 20 }
         if machineVersion >= ClusterState.journalSince { return 18 }
         if machineVersion >= ClusterState.workersSince { return 13 }
