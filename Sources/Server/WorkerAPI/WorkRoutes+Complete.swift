@@ -29,8 +29,7 @@ extension WorkRoutes {
         try fields.check()
         let completion = try completion(body, call)
         let lines = try logLines(body["lines"])
-        // Other nodes may have served the step's model calls, and this one may not have applied them yet.
-        if completion.dependsOnModelCalls { _ = try await newest() }
+        if needsLinearizableRead(completion, isReplay: body["replay"] != nil) { _ = try await newest() }
         do throws(Problem) {
             let step = try await readingLease(text, call)
             if case .failure(.diverged, _, _) = completion {
@@ -59,6 +58,16 @@ extension WorkRoutes {
             guard error.code == .staleLease, isRepeated(text, call) else { throw error }
         }
         return Answer(status: 204)
+    }
+
+    /// Other nodes may have served the step's model calls, and this one may not have applied them yet. A result states
+    /// their cost, a failure may be due to the budget, and a backtest compares them. Apply checks an ordinary result.
+    private func needsLinearizableRead(_ completion: LeasedStep.Completion, isReplay: Bool) -> Bool {
+        switch completion {
+        case .result: isReplay || !cluster.state.checksUsage
+        case .failure, .replay: true
+        case .release, .approval, .wait: false
+        }
     }
 
     /// Whether an earlier call has ended this lease.

@@ -40,6 +40,32 @@ struct WorkerTests {
         #expect(try cluster.task("a").record.attempt == 1 && cluster.state.totals.nodeDeaths == 0)
     }
 
+    @Test("a result is rejected unless it was built from all of its step's usage")
+    func staleUsage() throws {
+        var cluster = try Cluster(nodes: 2, slots: 4, settings: Settings(), version: ClusterState.checkedUsageSince)
+        try cluster.submit("a") { $0.steps[0].queue = "q" }
+        let lease = try #require(try cluster.claim())
+        var result = JobReported()
+        result.leaseSha256 = lease.leaseSha256
+        result.report.taskID = "a"
+        result.report.outcomeCode = .completed
+        result.report.finish = .completed
+        result.expectedUsage = StepUsage()
+
+        var checkpoint = CheckpointSaved()
+        checkpoint.holder = lease
+        checkpoint.name = "answer"
+        checkpoint.value = Payload(bytes: "1".utf8)
+        checkpoint.usage.costMicroUsd = 7
+        #expect(try cluster.request(.checkpointSaved(checkpoint)).rejection == nil)
+
+        #expect(try cluster.request(.jobReported(result)).rejection == .invalid(field: "expected_usage"))
+        #expect(try cluster.status("a") == .executing)
+        result.expectedUsage.costMicroUsd = 7
+        #expect(try cluster.request(.jobReported(result)).rejection == nil)
+        #expect(try cluster.status("a") == .completed)
+    }
+
     @Test("an expired lease is fenced, and the next one finds the first value of each checkpoint")
     func fencing() throws {
         var (cluster, first) = try claimed()

@@ -282,6 +282,11 @@ extension StepUsage {
         outputTokens = outputTokens.addingSaturated(other.outputTokens)
         costMicroUsd = costMicroUsd.addingSaturated(other.costMicroUsd)
     }
+
+    func matches(_ other: StepUsage) -> Bool {
+        (inputTokens, outputTokens, costMicroUsd) == (other.inputTokens, other.outputTokens, other.costMicroUsd)
+            && provider.utf8.elementsEqual(other.provider.utf8) && model.utf8.elementsEqual(other.model.utf8)
+    }
 }
 
 extension ApprovalRecord {

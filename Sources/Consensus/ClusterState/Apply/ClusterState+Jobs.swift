@@ -154,6 +154,9 @@ extension ClusterState {
         guard [.completed, .failed, .retry].contains(report.outcomeCode) else {
             return .rejected(.invalid(field: "outcome_code"))
         }
+        if command.hasExpectedUsage, !usage(ofStep: place.step, of: key).matches(command.expectedUsage) {
+            return .rejected(.invalid(field: "expected_usage"))
+        }
         if report.outcomeCode == .retry || record.status == .cancelling && report.outcomeCode != .completed
             || steps(of: key).contains(where: { $0.ordinal != place.step && $0.status?.isSettled != true })
         {

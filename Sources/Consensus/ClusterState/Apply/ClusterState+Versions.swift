@@ -157,10 +157,13 @@ extension ClusterState {
     public static let directoriesSince: UInt32 = 14
     /// Work has customers that can be erased, and a conversation can be steered, repaired and used by another agent.
     public static let chatsSince: UInt32 = 14
+    /// A worker's result is rejected if it does not state all of its step's usage.
+    public static let checkedUsageSince: UInt32 = 14
 
     // MARK: Active features
 
     var hasIndependentBatchCommands: Bool { machineVersion >= Self.independentBatchCommandsSince }
+    public var checksUsage: Bool { machineVersion >= Self.checkedUsageSince }
     public var keepsJournal: Bool { machineVersion >= Self.journalSince }
     public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
     public var keepsUsage: Bool { machineVersion >= Self.usageSince }

@@ -158,6 +158,7 @@ extension Command.OneOf_Body {
                 needs(Version.workerVersionsSince, if: command.report.failure.reasonCode == .diverged),
                 needs(Version.onceCheckpointsSince, if: command.report.failure.reasonCode == .outcomeUnknown),
                 needs(Version.directoriesSince, if: command.conversation.hasDirectory),
+                needs(Version.checkedUsageSince, if: command.hasExpectedUsage),
                 needs(Version.conversationsSince, if: command.hasConversation))
         case .checkpointSaved(let command):
             max(

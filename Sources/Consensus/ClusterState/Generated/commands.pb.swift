@@ -1960,41 +1960,56 @@ public nonisolated struct StepCompleted: @unchecked Sendable {
 
 /// A worker ends its lease (since 11). The report has no epoch. With RETRY the job goes back to its queue, and `spares_attempt`
 /// says that it did not fail. `finish` is ignored unless all other steps are settled.
-public nonisolated struct JobReported: Sendable {
+public nonisolated struct JobReported: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var leaseSha256: Data = Data()
+  public var leaseSha256: Data {
+    get {_storage._leaseSha256}
+    set {_uniqueStorage()._leaseSha256 = newValue}
+  }
 
   public var report: StepCompleted {
-    get {_report ?? StepCompleted()}
-    set {_report = newValue}
+    get {_storage._report ?? StepCompleted()}
+    set {_uniqueStorage()._report = newValue}
   }
   /// Returns true if `report` has been explicitly set.
-  public var hasReport: Bool {self._report != nil}
+  public var hasReport: Bool {_storage._report != nil}
   /// Clears the value of `report`. Subsequent reads from it will return its default value.
-  public mutating func clearReport() {self._report = nil}
+  public mutating func clearReport() {_uniqueStorage()._report = nil}
 
   /// Checkpoints whose stored errors the next attempt does not raise again (since 12).
-  public var forgotten: [String] = []
+  public var forgotten: [String] {
+    get {_storage._forgotten}
+    set {_uniqueStorage()._forgotten = newValue}
+  }
+
+  /// The step's usage that the report was built from. The command is rejected if it has changed (since 14).
+  public var expectedUsage: StepUsage {
+    get {_storage._expectedUsage ?? StepUsage()}
+    set {_uniqueStorage()._expectedUsage = newValue}
+  }
+  /// Returns true if `expectedUsage` has been explicitly set.
+  public var hasExpectedUsage: Bool {_storage._expectedUsage != nil}
+  /// Clears the value of `expectedUsage`. Subsequent reads from it will return its default value.
+  public mutating func clearExpectedUsage() {_uniqueStorage()._expectedUsage = nil}
 
   /// Only with the result of a turn (since 13).
   public var conversation: ConversationChange {
-    get {_conversation ?? ConversationChange()}
-    set {_conversation = newValue}
+    get {_storage._conversation ?? ConversationChange()}
+    set {_uniqueStorage()._conversation = newValue}
   }
   /// Returns true if `conversation` has been explicitly set.
-  public var hasConversation: Bool {self._conversation != nil}
+  public var hasConversation: Bool {_storage._conversation != nil}
   /// Clears the value of `conversation`. Subsequent reads from it will return its default value.
-  public mutating func clearConversation() {self._conversation = nil}
+  public mutating func clearConversation() {_uniqueStorage()._conversation = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _report: StepCompleted? = nil
-  fileprivate var _conversation: ConversationChange? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The commands of one flush of a worker, applied in order (since 13). Each has its own outcome.
@@ -6151,49 +6166,98 @@ nonisolated extension StepCompleted: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{1}report\0\u{1}forgotten\0\u{2}I\u{2}conversation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{1}report\0\u{1}forgotten\0\u{3}expected_usage\0\u{2}H\u{2}conversation\0")
+
+  fileprivate class _StorageClass {
+    var _leaseSha256: Data = Data()
+    var _report: StepCompleted? = nil
+    var _forgotten: [String] = []
+    var _expectedUsage: StepUsage? = nil
+    var _conversation: ConversationChange? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _leaseSha256 = source._leaseSha256
+      _report = source._report
+      _forgotten = source._forgotten
+      _expectedUsage = source._expectedUsage
+      _conversation = source._conversation
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.leaseSha256) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._report) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.forgotten) }()
-      case 140: try { try decoder.decodeSingularMessageField(value: &self._conversation) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._leaseSha256) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._report) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._forgotten) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._expectedUsage) }()
+        case 140: try { try decoder.decodeSingularMessageField(value: &_storage._conversation) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.leaseSha256.isEmpty {
-      try visitor.visitSingularBytesField(value: self.leaseSha256, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._leaseSha256.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._leaseSha256, fieldNumber: 1)
+      }
+      try { if let v = _storage._report {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._forgotten.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._forgotten, fieldNumber: 3)
+      }
+      try { if let v = _storage._expectedUsage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._conversation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
+      } }()
     }
-    try { if let v = self._report {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.forgotten.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.forgotten, fieldNumber: 3)
-    }
-    try { if let v = self._conversation {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   @_implements(Equatable, ==(_:_:))
   public static func areEqual(lhs: JobReported, rhs: JobReported) -> Bool {
-    if lhs.leaseSha256 != rhs.leaseSha256 {return false}
-    if lhs._report != rhs._report {return false}
-    if lhs.forgotten != rhs.forgotten {return false}
-    if lhs._conversation != rhs._conversation {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._leaseSha256 != rhs_storage._leaseSha256 {return false}
+        if _storage._report != rhs_storage._report {return false}
+        if _storage._forgotten != rhs_storage._forgotten {return false}
+        if _storage._expectedUsage != rhs_storage._expectedUsage {return false}
+        if _storage._conversation != rhs_storage._conversation {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -17,6 +17,11 @@ extension ClusterState {
         }
     }
 
+    /// What the step's model calls have used. Empty for an unknown task.
+    public func usage(ofStep ordinal: UInt32, of key: TaskKey) -> StepUsage {
+        tables.tasks[key].flatMap { currentStep(ordinal, of: key, $0)?.step.usage } ?? StepUsage()
+    }
+
     /// Every attempt at every step that PostgreSQL may not have: the rows of `task_executions`.
     public func executions(of key: TaskKey) -> [StepView] {
         guard tables.tasks[key] != nil else { return [] }

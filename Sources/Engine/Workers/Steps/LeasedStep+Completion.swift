@@ -16,14 +16,6 @@ extension LeasedStep {
         case wait(StepSuspended)
         /// The outcome of a dry replay.
         case replay(ReplayOutcomeCode, message: String)
-
-        /// A result states their cost, a failure may be due to the budget, and a backtest compares them.
-        package var dependsOnModelCalls: Bool {
-            switch self {
-            case .result, .failure, .replay: true
-            case .release, .approval, .wait: false
-            }
-        }
     }
 
     /// What a completion has done to the step. The raw values are labels of a metric.
@@ -56,7 +48,13 @@ extension LeasedStep {
             guard change == nil || job.task.spec.isTurn else {
                 throw .invalid(field: "conversation", reason: "is only for a turn of a conversation")
             }
-            try await commit(result, with: change, at: now)
+            do throws(WorkerError) {
+                try await commit(result, with: change, at: now, checksUsage: cluster.state.checksUsage)
+            } catch {
+                guard case .rejected(.invalid(field: "expected_usage")) = error else { throw error }
+                // This node has applied the rejection, and with it every model call that preceded the result.
+                try await commit(result, with: change, at: now, checksUsage: false)
+            }
             return .completed
         case .release:
             command = await report(.release, at: now)
@@ -96,15 +94,18 @@ extension LeasedStep {
     }
 
     /// The value stays in the result if it fits there, and otherwise goes to the file store.
-    private func commit(_ result: WorkerResult, with change: ConversationChange?, at now: WallTime)
-        async throws(WorkerError)
-    {
+    private func commit(
+        _ result: WorkerResult, with change: ConversationChange?, at now: WallTime, checksUsage: Bool
+    ) async throws(WorkerError) {
+        // It is read before the result is built, so it is never newer than the usage in the result.
+        let usage = cluster.state.usage(ofStep: job.record.step, of: key)
         let limit = job.task.record.resultLimitBytes
         let room = WorkerResult.commandBytes - (change?.encodedByteCount ?? 0)
         func fitting(_ candidates: [WorkerOutcome]) async -> JobReported? {
             for candidate in candidates {
                 var command = await report(candidate, at: now)
                 if let change { command.conversation = change }
+                if checksUsage { command.expectedUsage = usage }
                 let payload = command.report.result
                 if payload.length <= limit, payload.inlineByteCount <= room { return command }
             }
