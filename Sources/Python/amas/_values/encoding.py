@@ -12,11 +12,13 @@ from .files import File, reference_of
 
 SMALL_VALUE_ITEMS: int = 100
 SMALL_TEXT_LENGTH: int = 16 << 10
+SHORT_TEXT_LENGTH: int = 256
 LARGE_JSON_BYTES: int = 2 << 20
 # A conversion that takes longer is followed by a pause of this length, in which a heartbeat can be sent.
 PAUSE_SECONDS: float = 0.05
 # By process, because a forked one would inherit a held lock.
 _conversion_locks: "dict[int, threading.RLock]" = {}
+_CONTROLS_EXCEPT_NEWLINE: bytes = bytes(code for code in range(0x20) if code != ord("\n"))
 _ENCODER: json.JSONEncoder = json.JSONEncoder(
     ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=reference_of
 )
@@ -25,10 +27,20 @@ _ENCODER: json.JSONEncoder = json.JSONEncoder(
 def encode(value: object) -> bytes:
     # For these, the encoder's own set-up would take most of the time.
     if type(value) is str:
-        return json.encoder.encode_basestring(value).encode()
+        return _encode_text(value)
     if type(value) is int:
         return str(value).encode()
     return _ENCODER.encode(value).encode()
+
+
+def _encode_text(text: str) -> bytes:
+    """The JSON encoder branches on each character twice. For long text, `replace` takes less than half its time."""
+    if len(text) > SHORT_TEXT_LENGTH:
+        encoded = text.encode()
+        if len(encoded.translate(None, _CONTROLS_EXCEPT_NEWLINE)) == len(encoded):
+            escaped = encoded.replace(b"\\", b"\\\\").replace(b'"', b'\\"').replace(b"\n", b"\\n")
+            return b"".join((b'"', escaped, b'"'))
+    return json.encoder.encode_basestring(text).encode()
 
 
 def encode_large(value: object) -> bytes:
