@@ -13,8 +13,8 @@ from test_backtest_protocol import BACKTEST, IN_ANSWER, MATCHES, recorded_task, 
 pytestmark = pytest.mark.three_nodes
 
 
-def complete_on_lagging_node(queue, job, make_calls, **completion):
-    """The node is paused during the calls, and finds the completion waiting when it wakes."""
+def post_to_lagging_node(queue, job, make_calls, call, body):
+    """The node is paused during the calls, and finds the request waiting when it wakes. Returns the status and body."""
     cluster = queue.cluster
     leader = cluster.api("GET", "/cluster")["leader"]
     lagging = next(node for node in cluster.nodes if node != leader)
@@ -25,9 +25,14 @@ def complete_on_lagging_node(queue, job, make_calls, **completion):
         connection.getresponse().read()
         with node_fault(cluster, lagging, "pause"):
             make_calls()
-            body = json.dumps({"lease": job["lease"], **completion})
-            connection.request("POST", "/api/v1/work/complete", body, headers)
-        assert connection.getresponse().status == 204
+            connection.request("POST", f"/api/v1/work/{call}", json.dumps(body), headers)
+        response = connection.getresponse()
+        return response.status, response.read()
+
+
+def complete_on_lagging_node(queue, job, make_calls, **completion):
+    status, _ = post_to_lagging_node(queue, job, make_calls, "complete", {"lease": job["lease"], **completion})
+    assert status == 204
 
 
 def finished(queue, task_id):
@@ -38,6 +43,25 @@ def test_a_result_has_the_cost_of_all_model_calls(queue):
     task_id = queue.submit()
     job = queue.job(None)
     complete_on_lagging_node(queue, job, lambda: queue.chat(job, "question").require_success("chat"), result=1)
+    task = finished(queue, task_id)
+    (result,) = task["agent_results"].values()
+    assert result["cost_usd"] == task["execution_metadata"]["cost_usd"] > 0
+
+
+def test_a_result_in_a_batch_has_the_cost_of_all_model_calls(queue):
+    task_id = queue.submit()
+    job = queue.job(None, protocol=3)
+    operations = [
+        {"checkpoint": {"lease": job["lease"], "name": "answer", "value": 1}},
+        {"complete": {"lease": job["lease"], "result": 1}},
+    ]
+
+    def ask():
+        queue.chat(job, "question").require_success("chat")
+
+    status, body = post_to_lagging_node(queue, job, ask, "flush", {"operations": operations})
+    assert status == 200
+    assert [result["status"] for result in json.loads(body)["results"]] == [200, 204]
     task = finished(queue, task_id)
     (result,) = task["agent_results"].values()
     assert result["cost_usd"] == task["execution_metadata"]["cost_usd"] > 0
