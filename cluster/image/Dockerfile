@@ -12,7 +12,7 @@ COPY Tests Tests
 COPY Sources Sources
 COPY docs/examples docs/examples
 COPY cluster/dashboard cluster/swift cluster/
-COPY cluster/lib/common.sh cluster/lib/swiftc cluster/lib/
+COPY cluster/lib/common.sh cluster/lib/clang cluster/lib/swiftc cluster/lib/
 RUN cluster/dashboard && cluster/swift build -c release --product amas
 COPY cluster/image/make-root cluster/image/
 # For git targets and the history of a workspace. Set it to "" for a smaller image without them.

@@ -6,17 +6,19 @@ from pathlib import Path
 import pytest
 from harness import PROJECT, execute
 
+# cluster/lib/clang precompiles the headers of this target only.
 FILES = {
     "Package.swift": """// swift-tools-version:6.0
 import PackageDescription
-let package = Package(name: "sample", targets: [.executableTarget(name: "sample")], cxxLanguageStandard: .cxx17)
+let package = Package(name: "sample", targets: [.executableTarget(name: "CNIOBoringSSL")], cxxLanguageStandard: .cxx17)
 """,
-    "Sources/sample/main.cc": """#include <cerrno>
-#include <cstdio>
+    "Sources/CNIOBoringSSL/include/empty.h": "",
+    "Sources/CNIOBoringSSL/ssl/internal.h": "#pragma once\n#include <cerrno>\n#include <cstdio>\n",
+    "Sources/CNIOBoringSSL/ssl/main.cc": """#include "internal.h"
 int main() { std::printf("%d", KERNEL_VERSION); }
 """,
 }
-PRECOMPILED_HEADER = Path(".build/toolchain/standard-debug.h.pch")
+OBJECT_FILE = Path(".build/debug/CNIOBoringSSL.build/ssl/main.cc.o")
 
 
 @pytest.fixture(autouse=True)
@@ -42,7 +44,7 @@ def install_kernel_headers(version):
 
 def build_and_run():
     execute(PROJECT / "cluster/swift", "build")
-    return execute(".build/debug/sample")
+    return execute(".build/debug/CNIOBoringSSL")
 
 
 def test_the_build_recovers_after_an_update_of_the_system_headers():
@@ -50,8 +52,8 @@ def test_the_build_recovers_after_an_update_of_the_system_headers():
     assert build_and_run() == "1"
     install_kernel_headers(2)
     assert build_and_run() == "2"
+    assert len(list(Path(".build/toolchain/precompiled").glob("*/ssl.pch"))) == 1
 
-    # Precompiling the header again would recompile every C++ file.
-    precompiled = PRECOMPILED_HEADER.stat().st_mtime_ns
+    compiled = OBJECT_FILE.stat().st_mtime_ns
     assert build_and_run() == "2"
-    assert PRECOMPILED_HEADER.stat().st_mtime_ns == precompiled
+    assert OBJECT_FILE.stat().st_mtime_ns == compiled
