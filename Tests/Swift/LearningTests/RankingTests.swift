@@ -94,7 +94,10 @@ struct RankingTests {
         }
         let ranking = ranking(models)
         let first = (0..<4_000).map { ranking.choose(seed: $0) }.filter { $0.index == 0 }
-        #expect(abs(Double(first.count) / 4_000 - first.reduce(0) { $0 + $1.propensity } / Double(first.count)) < 0.04)
+        let count = Double(first.count)
+        let sum: Double = first.reduce(0) { $0 + $1.propensity }
+        let error: Double = count / 4_000 - sum / count
+        #expect(abs(error) < 0.04)
     }
 
     @Test("a replaced score counts once, and outweighs the results' own")

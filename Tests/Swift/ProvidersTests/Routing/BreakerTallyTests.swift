@@ -33,7 +33,9 @@ struct BreakerTallyTests {
 
     @Test("half of at least ten calls within a minute open it")
     func rate() {
-        let mixed: [(node: UInt64, isSuccess: Bool)] = (0..<10).map { (UInt64(1 + $0 % 3), $0 % 2 == 0) }
+        let mixed: [(node: UInt64, isSuccess: Bool)] = (0..<10).map { (call: UInt64) in
+            (1 + call % 3, call.isMultiple(of: 2))
+        }
         #expect(tally(mixed).verdict(policy, at: start) == .errorRate(percent: 50, calls: 10))
         #expect(tally(Array(mixed.dropFirst())).verdict(policy, at: start) == nil, "nine calls say nothing")
         #expect(
