@@ -73,7 +73,14 @@ def test_a_killed_agent_finishes_on_another_disk(cluster, vendor, start, tmp_pat
     vendor.respond = script = Script(program, *commands)
     setup = start(program, afterwards=pause("end"), DATABASE_PASSWORD="made-up-password")
     task_id = setup.submit()
+
+    def has_last_log_line():
+        return any("echo 4a" in entry["message"] for entry in journal(cluster, task_id, "log"))
+
     for place in kills:
+        if place == "end":
+            # A killed worker loses the log lines of its last 250 ms, and a stored command does not run again.
+            eventually(has_last_log_line, "the log line")
         replace_machine(setup.machine, tmp_path / place)
 
     files = {"work.txt": "".join(f"{n}a\n{n}b\n" for n in "1234")}
@@ -89,7 +96,7 @@ def test_a_killed_agent_finishes_on_another_disk(cluster, vendor, start, tmp_pat
     assert [entry.get("changed_files", []) for entry in tools] == [["work.txt"]] * 4 + [[]]
     listed = [command for entry in tools for command in entry["value"]["commands"]]
     assert all(f"echo {n}a >> work.txt" in command for n, command in zip("1234", listed, strict=True))
-    eventually(lambda: any("echo 4a" in entry["message"] for entry in journal(cluster, task_id, "log")), "the log line")
+    eventually(has_last_log_line, "the log line")
 
     variables = (tmp_path / "env").read_text()
     assert "AMAS_" not in variables
