@@ -19,6 +19,27 @@ as_postgres() {
   fi
 }
 
+# Creates HOME/data with the password in HOME/password. usage: run_initdb PROGRAMS HOME [OPTION...]
+run_initdb() {
+  as_postgres "$1/initdb" "${@:3}" -D "$2/data" -U amas -A scram-sha-256 --pwfile="$2/password" -E UTF8 --locale=C.UTF-8
+}
+
+# Like run_initdb, but only the first call runs initdb, which takes a second. The later ones copy its result. No new file
+# is synced, since that takes seconds and makes removing them slow. The server itself syncs as usual.
+copy_test_database() {
+  local templates="${project:?}/.build/postgres" template
+  template="$templates/$UID-$(stat -c %Y "$1/postgres")"
+  if [ -d "$template" ]; then
+    cp -a --sparse=always "$template" "$2/data" &&
+      as_postgres "$1/postgres" --single -F -D "$2/data" -c exit_on_error=on postgres >/dev/null \
+        <<<"ALTER ROLE amas PASSWORD '$(<"$2/password")'"
+  else
+    run_initdb "$1" "$2" --no-sync && mkdir -p "$templates" && cp -a "$2/data" "$template.$$" || return
+    # Another test may have created the template meanwhile.
+    mv -T "$template.$$" "$template" 2>/dev/null || rm -rf "$template.$$"
+  fi
+}
+
 # Makes the database if it is not there, and starts it. $1: port, $2: password file of the owner.
 start_postgres() {
   local port=$1 password_file=$2 programs home
@@ -39,11 +60,9 @@ start_postgres() {
     home=$(readlink -f "$data/pg")
     install -m 600 "$password_file" "$home/password"
     [ "$(id -u)" -ne 0 ] || chown postgres: "$home/password"
-    # Syncing the thousand new files takes seconds, and makes removing them slow. The server itself syncs as usual.
-    local options=()
-    [ "${TEST_TEMPORARY_DATABASE:-no}" = no ] || options=(--no-sync)
-    as_postgres "$programs/initdb" "${options[@]}" -D "$home/data" -U amas -A scram-sha-256 --pwfile="$home/password" -E UTF8 \
-      --locale=C.UTF-8 >"$data/pg.log" 2>&1 || { tail -5 "$data/pg.log" >&2; fail "initdb failed; see $data/pg.log"; }
+    local create=run_initdb
+    [ "${TEST_TEMPORARY_DATABASE:-no}" = no ] || create=copy_test_database
+    $create "$programs" "$home" >"$data/pg.log" 2>&1 || { tail -5 "$data/pg.log" >&2; fail "initdb failed; see $data/pg.log"; }
     rm -f "$home/password"
     [ ! -f "$data/subnet" ] || echo "host all all $(host_of 0)/24 scram-sha-256" >>"$home/data/pg_hba.conf"
   fi
