@@ -12,10 +12,11 @@ require_swift() {
 
 # Installs what is missing, or says the one line that would.
 require_packages() {
-  local missing="" package
+  local missing="" package statuses
   command -v dpkg-query >/dev/null 2>&1 || { say "this is not Debian; install the equivalents of these packages: $*"; return 0; }
+  statuses=$(dpkg-query -W -f='<${Package} ${db:Status-Status}>' "$@" 2>/dev/null) || true
   for package in "$@"; do
-    dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing="$missing $package"
+    [[ $statuses == *"<$package installed>"* ]] || missing="$missing $package"
   done
   [ -z "$missing" ] && return 0
   local run=""

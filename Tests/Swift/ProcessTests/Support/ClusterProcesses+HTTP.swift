@@ -4,7 +4,7 @@ import LoopbackClient
 
 extension HTTPReply {
     /// Null where the body is no JSON.
-    var json: JSONValue { (try? AgentJSON.decode(JSONValue.self, from: body)) ?? .null }
+    var json: JSONValue { JSONValue.read(body) ?? .null }
 }
 
 /// What a node says of the cluster.

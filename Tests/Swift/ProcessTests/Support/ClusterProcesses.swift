@@ -122,7 +122,7 @@ final class ClusterProcesses: Sendable {
     /// What a node has written to its log, in all its runs.
     func log(of node: String) throws -> [JSONValue] {
         try String(contentsOfFile: "\(folder)/nodes/\(node)/log", encoding: .utf8).split(separator: "\n")
-            .compactMap { try? AgentJSON.decode(JSONValue.self, from: Array($0.utf8)) }
+            .compactMap { JSONValue.read(Array($0.utf8)) }
     }
 
     /// The database goes as it would with its machine: at once, without a word.
