@@ -458,7 +458,7 @@ let testTargets: [Target] = [
             "LoopbackClient",
             "APICore", "APISupport", "Automation", "ClusterState", "Orchestration", "Postgres", "Storage", protobuf,
             "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
-            "TestSupport", "TextEncoding", "provider-sim", logging,
+            "TestSupport", "TextEncoding", "WriteAheadLog", "provider-sim", logging,
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
         ] + nio),
 ]

@@ -28,6 +28,11 @@ public struct RaftServerConfiguration: Sendable {
     public var limits = ServerLimits()
     public var transport = PeerTransport.Limits()
     var log = DurableLog.Limits()
+    /// The size of new log segments. Existing ones keep theirs.
+    public var segmentBytes: Int {
+        get { log.segmentBytes }
+        set { log.segmentBytes = newValue }
+    }
     var payloads = PayloadStore.Limits()
     /// Opens the folder in which the log lies.
     var openStorage: @Sendable (_ folder: String) throws(WriteAheadLogError) -> any LogStorage = {

@@ -110,6 +110,7 @@ def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, 
         environment = {**inherited, "AMAS_ADMIN_PASSWORD_FILE": str(directory / "password"), **settings}
         if os.environ.get("TEST_ALL") == "no":
             environment["AMAS_ACCESS_PASSWORD_COST"] = "10"
+            environment["AMAS_CLUSTER_SEGMENT_MEGABYTES"] = "17"
         cluster = Cluster(amas, directory, port, environment, flags)
         if "TEST_ALL" in os.environ:
             # No suite adds a node, and HAProxy would check each unused place eight times a second.

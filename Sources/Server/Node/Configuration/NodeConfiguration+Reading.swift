@@ -43,6 +43,7 @@ extension NodeConfiguration {
         snapshotBytesPerSecond = reader.integer("cluster.snapshot_megabytes_per_second") << 20
         logEntries = UInt64(reader.integer("cluster.log_entries"))
         logBytes = reader.integer("cluster.log_megabytes") << 20
+        segmentBytes = reader.integer("cluster.segment_megabytes") << 20
         purgeSeconds = UInt64(reader.integer("cluster.purge_seconds"))
         httpListen = reader.address("http.listen")
         http = reader.http(canRead: canRead)

@@ -29,6 +29,7 @@ extension NodeConfiguration {
         if ["0.0.0.0", "::"].contains(peerListen.host) { server.advertised = members.first { $0.id == node }?.peer }
         server.acceptsPeers = !isLocal
         server.realtimePriority = realtimePriority
+        server.segmentBytes = segmentBytes
         server.limits.batchGapMilliseconds = 2
         server.limits.outstandingProposalBytes = outstandingBytes
         server.limits.snapshotBytesPerSecond = snapshotBytesPerSecond

@@ -67,6 +67,8 @@ public struct NodeConfiguration: Sendable {
     /// What the log keeps behind a snapshot, and brings before the next one is taken.
     public var logEntries: UInt64
     public var logBytes: Int
+    /// The size of new log segments.
+    public var segmentBytes: Int
     /// How long deleted content may stay in the data directory.
     public var purgeSeconds: UInt64
     public var logLevel: String

@@ -108,6 +108,14 @@ public struct Setting: Sendable {
                 """
         ),
         Setting(
+            key: "cluster.segment_megabytes", kind: .integer(17...1024), standard: "64",
+            meaning:
+                """
+                Size of new log segments. A node fills the current segment and a spare one with zeros in advance, so \
+                a new node writes twice this amount.
+                """
+        ),
+        Setting(
             key: "cluster.purge_seconds", kind: .integer(4...31_536_000),
             standard: "\(ServerLimits().purgeMilliseconds / 1_000)",
             meaning:

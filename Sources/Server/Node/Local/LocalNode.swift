@@ -103,7 +103,7 @@ public struct LocalNode: Sendable {
             "cluster": [
                 "id": "local", "node": 1, "insecure": true, "listen": "127.0.0.1:0", "realtime_priority": 0,
                 "members": [["id": 1, "name": "local", "peer": "127.0.0.1:0"]],
-                "data_folder": .string(dataDirectory),
+                "data_folder": .string(dataDirectory), "segment_megabytes": 17,
             ],
             "http": [
                 "listen": .string("127.0.0.1:\(port)"), "api_key_file": .string(keyFile), "balancer_milliseconds": 0,

@@ -1,7 +1,9 @@
 import APICore
 import Foundation
 import Raft
+import RaftServer
 import Testing
+import WriteAheadLog
 
 @testable import Node
 
@@ -51,6 +53,17 @@ struct ConfigurationTests {
 
     @Test("a good file has no problem")
     func good() { #expect(problems().isEmpty) }
+
+    @Test("the smallest log segment holds the largest frame")
+    func segmentSize() throws {
+        let name = "AMAS_CLUSTER_SEGMENT_MEGABYTES"
+        #expect(try configuration(Self.text(Self.lines)).raftServer().segmentBytes == 64 << 20)
+        let smallest = try configuration(Self.text(Self.lines), [name: "17"]).raftServer().segmentBytes
+        #expect(smallest == 17 << 20)
+        #expect(DurableLog.Limits(segmentBytes: smallest).problems.isEmpty)
+        #expect(!DurableLog.Limits(segmentBytes: 16 << 20).problems.isEmpty)
+        #expect(problems(environment: [name: "16"]).count == 1)
+    }
 
     @Test("three mistakes are three lines, each naming its setting and where it was written")
     func threeMistakes() {

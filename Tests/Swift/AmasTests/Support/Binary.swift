@@ -60,7 +60,7 @@ final class BinaryProcess: Sendable {
             // Whoever runs the tests may have logged in to a cluster.
             "XDG_CONFIG_HOME": NSTemporaryDirectory() + "amas-nobody",
         ]
-        .merging(["serve", "dev"].contains(arguments.first) ? TestSize.nodeSettings : [:]) { $1 }
+        .merging(["init", "serve", "dev"].contains(arguments.first) ? TestSize.nodeSettings : [:]) { $1 }
         .merging(environment) { $1 }
         var words: [UnsafeMutablePointer<CChar>?] = ([executable] + arguments).map { strdup($0) } + [nil]
         var variables: [UnsafeMutablePointer<CChar>?] = all.map { strdup("\($0)=\($1)") } + [nil]
