@@ -125,7 +125,7 @@ let consensus: [Target] = [
         imports: [
             "Clocks", "Raft", "WriteAheadLog", "CPlatform", logging, .product(name: "NIOSSL", package: "swift-nio-ssl"),
             .product(name: "NIOTLS", package: "swift-nio"),
-        ] + nio, also: alwaysOptimized),
+        ] + nio),
 ]
 
 let services: [Target] = [
