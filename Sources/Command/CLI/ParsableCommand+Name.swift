@@ -1,8 +1,8 @@
 import ArgumentParser
 
 extension ParsableCommand {
-    /// The same name as ArgumentParser's default, which uses `String(describing:)`. That function searches all
-    /// conformances of the program several times for each type, which would double the start time of a command.
+    /// Replaces ArgumentParser's default, which uses `String(describing:)`. That function searches all conformances of
+    /// the program several times for each type. A type whose name has an acronym needs an explicit `commandName`.
     static var _commandName: String {
         if let name = configuration.commandName { return name }
         var name = ""

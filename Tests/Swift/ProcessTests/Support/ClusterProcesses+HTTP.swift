@@ -1,4 +1,3 @@
-import AgentRuntime
 import JSON
 import LoopbackClient
 

@@ -1,4 +1,3 @@
-import AgentRuntime
 import Foundation
 import Glibc
 import JSON
