@@ -204,7 +204,7 @@ let engine: [Target] = [
         "Workers",
         imports: [
             "Access", "AgentRuntime", "AnalysisKit", "ClusterState", "Digests", "JSON", "Orchestration", "Providers",
-            "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", logging, protobuf,
+            "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", "Threads", logging, protobuf,
         ]),
 ]
 

@@ -2,7 +2,7 @@ import Raft
 import Synchronization
 
 // Housekeeping expires requests and notices a lost majority. An idle node has neither to fear, so it does that less often.
-// Heartbeats and election timeouts keep their times.
+// An idle leader sends its heartbeats with it. Election timeouts keep their times, so failover is no slower.
 extension RaftLoop {
     /// The interval of housekeeping in the current state.
     var housekeepingMilliseconds: UInt64 {
@@ -15,9 +15,16 @@ extension RaftLoop {
         let interval = housekeepingMilliseconds
         status.housekeepingMilliseconds.store(interval, ordering: .relaxed)
         let nextHousekeeping = lastHousekeeping.nextMultiple(ofMilliseconds: interval)
-        // A node that has halted has no other timers, and the heartbeats of a sole member have no receiver.
-        guard halted == nil, !(isAlone && isIdle) else { return nextHousekeeping }
-        return min(nextHousekeeping, moment(of: raft.nextDeadline), gatheringEnd ?? nextHousekeeping)
+        // A node that has halted has no other timers.
+        guard halted == nil else { return nextHousekeeping }
+        let nextTimer = ticksWithHousekeeping ? nextHousekeeping : moment(of: raft.nextDeadline)
+        return min(nextHousekeeping, nextTimer, gatheringEnd ?? nextHousekeeping)
+    }
+
+    /// Whether Raft's timers wait for the next housekeeping. The heartbeats of a sole member have no receiver.
+    var ticksWithHousekeeping: Bool {
+        guard raft.standing.role == .leader, isIdle else { return false }
+        return isAlone || limits.allowsIdleHeartbeats(with: raft.settings)
     }
 
     private var isAlone: Bool { raft.standing.role == .leader && raft.peers.isEmpty }
@@ -25,6 +32,14 @@ extension RaftLoop {
     private var isIdle: Bool {
         lastActivity.adding(milliseconds: limits.idleAfterMilliseconds) <= lastHousekeeping
             && raft.standing.leader != nil && majorityLostAt == nil && raft.appliedIndex == raft.lastLog.index
+    }
+}
+
+extension ServerLimits {
+    /// Whether three of an idle leader's longest gaps between heartbeats fit into the election timeout. A heartbeat
+    /// that is not yet due at one housekeeping waits for the next.
+    func allowsIdleHeartbeats(with settings: RaftSettings) -> Bool {
+        3 * (settings.heartbeatMilliseconds + idleHousekeepingMilliseconds) <= settings.electionMilliseconds
     }
 }
 

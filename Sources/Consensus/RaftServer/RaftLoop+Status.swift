@@ -21,10 +21,9 @@ extension RaftLoop {
             || published.isHalted != (halted != nil)
             || published.hasLostMajority != hasLostMajority || published.logTrouble != logTrouble
             || published.snapshotIndex != raft.latestSnapshot.position.index
-        guard hasChanged || isPaceReached || published.at.adding(milliseconds: limits.statusMilliseconds) <= now else {
-            return
-        }
-        publish(at: now)
+        let isOld = published.at.adding(milliseconds: limits.statusMilliseconds) <= now
+        // The responses to an idle leader's heartbeats are its last events until the next housekeeping.
+        if hasChanged || isPaceReached || isOld || ticksWithHousekeeping { publish(at: now) }
     }
 
     /// Who takes no part follows nobody and leads nobody.

@@ -224,7 +224,7 @@ final class RaftLoop {
     func takeTurn(_ events: [LoopEvent]) {
         if events.contains(where: \.isActivity) { lastActivity = MonotonicTime.now }
         handle(events)
-        if halted == nil { step(.tick) }
+        if halted == nil, !ticksWithHousekeeping { step(.tick) }
     }
 
     private func handle(_ events: [LoopEvent]) {
@@ -367,6 +367,7 @@ final class RaftLoop {
             return halt(
                 StateMachineHalt(reason: "\(damage): this node must be replaced, not wiped", isOfFolder: true))
         }
+        if ticksWithHousekeeping { step(.tick) }
         watchMajority(now)
         compareClocks()
         if limits.batchGapMilliseconds > 0 { batching.sample(at: now, LoadBatching.ThreadTimes.current) }

@@ -3,7 +3,7 @@ public struct ServerLimits: Sendable {
     /// How long a request is held while no leader can be reached (`design/state.md` 12).
     public var holdMilliseconds: UInt64 = 5000
     /// A voter from which nothing came for this long does not count as connected: when its process has stopped its
-    /// connections stand on for seconds. As long as an election timeout, and so several pings.
+    /// connections stand on for seconds. As long as an election timeout, and longer than the ping interval.
     public var silentAfterMilliseconds: UInt64 = 500
     /// A majority must not have been connected for this long before requests are refused at once. So the first refusal
     /// comes at most `silentAfterMilliseconds`, this and two turns of housekeeping after the majority was last heard.

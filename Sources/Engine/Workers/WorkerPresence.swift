@@ -3,6 +3,7 @@ package import ClusterState
 import Orchestration
 import Raft
 import Synchronization
+import Threads
 
 /// The workers that are asking any node for jobs. Apply decides nothing by it.
 package final class WorkerPresence: Sendable {
@@ -181,7 +182,7 @@ package final class WorkerPresence: Sendable {
                 }
             }
         }
-        while (try? await Task.sleep(for: Self.interval)) != nil {
+        while (try? await Task.sleep(untilNextMultipleOf: Self.interval)) != nil {
             forgetSilentWorkers()
             let present = state.withLock { state in
                 defer { state.claims = state.claims.filter { $0.value > 0 } }

@@ -8,7 +8,6 @@ extension LinkTable {
         // After a pause of our own (a stopped process, a starved thread) the peers' bytes may still wait in the kernel:
         // whether they were silent is judged at the next tick, when those have been read.
         let wasAway = now - lastTick > limits.pingInterval + limits.pingInterval + limits.pingInterval
-        let previousTick = lastTick
         lastTick = now
         for connection in Array(connections.values) {
             guard let hello = connection.established else { continue }
@@ -16,25 +15,17 @@ extension LinkTable {
                 connection.end(.handshake(.refusedHere(refusal)))
             } else if !wasAway, connection.isReading, now - connection.lastHeard > limits.silenceLimit {
                 connection.end(.timeout)
-            } else if needsPing(connection, of: links[hello.node], since: previousTick, now: now) {
+            } else {
                 pingIfUsed(connection)
             }
         }
         for link in links.values { publish(link) }
     }
 
-    /// Traffic in both directions already shows both sides that the link works: heartbeats and their responses, or a
-    /// ping of either side and its pong. The dialled connection receives only pongs, so it still needs a few within the
-    /// silence limit.
-    private func needsPing(
-        _ connection: PeerConnection, of link: Link?, since previousTick: NIODeadline, now: NIODeadline
-    ) -> Bool {
-        guard let inbound = link?.accepted, inbound !== connection, connection.roundTrip.smoothed != nil,
-            max(connection.lastSent, inbound.lastSent) > previousTick,
-            max(connection.lastHeard, inbound.lastHeard) > previousTick
-        else { return true }
-        let silence: TimeAmount = now - connection.lastHeard
-        return silence.nanoseconds >= limits.silenceLimit.nanoseconds / 8
+    /// Ticks are too rare for the time of the last contact, by which a node judges whether it has a majority.
+    func connectionRead(_ connection: PeerConnection) {
+        guard let node = connection.established?.node, let link = links[node] else { return }
+        count(connection, for: link)
     }
 
     /// The dialler pings; the other side learns from it that the connection lives. Who answers over an accepted

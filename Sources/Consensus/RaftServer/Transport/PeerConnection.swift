@@ -38,8 +38,6 @@ final class PeerConnection: ChannelInboundHandler {
     private var remoteAddress: SocketAddress?
     private(set) var roundTrip = RoundTrip()
     private(set) var lastHeard: NIODeadline = .now()
-    /// When a frame was last written.
-    private(set) var lastSent: NIODeadline = .distantPast
     /// Frames and bytes that came in and that the owner has not counted yet.
     private var uncounted = (frames: UInt64(0), bytes: UInt64(0))
 
@@ -122,7 +120,6 @@ final class PeerConnection: ChannelInboundHandler {
     /// Writes all that waits in `queue` in one flush, if the kernel takes bytes or `always`.
     func drain(_ queue: OutboundQueue, always: Bool = false, onBulkReady: @escaping @Sendable () -> Void) {
         guard let context, established != nil, always || isWritable, let batch = queue.take() else { return }
-        lastSent = .now()
         for chunk in batch.chunks.dropLast() { context.write(wrapOutboundOut(chunk), promise: nil) }
         guard let last = batch.chunks.last else { preconditionFailure("a batch has at least one chunk") }
         let written = context.eventLoop.makePromise(of: Void.self)
@@ -204,6 +201,7 @@ final class PeerConnection: ChannelInboundHandler {
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
+        owner.connectionRead(self)
         owner.callbacks.readComplete()
         context.fireChannelReadComplete()
     }
@@ -284,7 +282,6 @@ final class PeerConnection: ChannelInboundHandler {
     /// Sends one of the transport's own frames, past the queue. May end the connection before it returns.
     func write(_ kind: FrameKind, _ payload: ByteBuffer) {
         guard let context, phase != .ended else { return }
-        lastSent = .now()
         context.writeAndFlush(wrapOutboundOut(frame(kind, payload)), promise: nil)
     }
 

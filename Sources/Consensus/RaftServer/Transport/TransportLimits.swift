@@ -32,8 +32,8 @@ extension PeerTransport {
         public var handshakeTimeout: TimeAmount = .seconds(2)
         /// From a dial to its connection; a host that is gone does not answer at all.
         public var connectTimeout: TimeAmount = .seconds(1)
-        /// Between two pings of an idle connection; also the grain of every other check.
-        public var pingInterval: TimeAmount = .milliseconds(100)
+        /// Between two pings of a connection; also the grain of every other check.
+        public var pingInterval: TimeAmount = .milliseconds(400)
         /// An established connection without one byte for so long is closed.
         public var silenceLimit: TimeAmount = .seconds(3)
         /// The kernel gives up a connection whose data stay unacknowledged for so long (`TCP_USER_TIMEOUT`).

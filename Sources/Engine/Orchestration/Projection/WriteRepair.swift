@@ -4,6 +4,7 @@ import Raft
 import RaftServer
 public import Storage
 public import Telemetry
+import Threads
 
 /// Notices when PostgreSQL has lost direct writes, has them written again, and reports those that no node still has.
 public struct WriteRepair: Sendable {
@@ -67,7 +68,7 @@ public struct WriteRepair: Sendable {
 
     /// Keeps this node's report in the replicated state current until it is cancelled, and then once more.
     public func publishReports() async {
-        while (try? await Task.sleep(for: Self.interval)) != nil {
+        while (try? await Task.sleep(untilNextMultipleOf: Self.interval)) != nil {
             await publishReport()
             await saved.publish(beside: writer)
         }

@@ -63,7 +63,6 @@ final class Hub: Sendable {
     // MARK: Life
 
     func start() {
-        for shard in shards { shard.start(self) }
         let token = cluster.observe { [weak self] batch in
             self?.observe(batch)
         }

@@ -34,8 +34,7 @@ final class HubShard: Sendable {
         var subscribers: [EventChannel: [ObjectIdentifier: SocketHandler]] = [:]
         /// Passes have been taken up to here.
         var position = EventOffset.zero
-        var heartbeats: RepeatedTask?
-        var accessChecks: RepeatedTask?
+        var timers: [RepeatedTask] = []
         var whenEmpty: EventLoopPromise<Void>?
     }
 
@@ -48,28 +47,35 @@ final class HubShard: Sendable {
     /// Passes handed over and not yet taken.
     var passesAhead: Int { ahead.load(ordering: .relaxed) }
 
-    func start(_ hub: Hub) {
-        loop.execute {
-            self.contents.heartbeats = self.loop.scheduleRepeatedTask(
-                initialDelay: .seconds(1), delay: .seconds(1)
-            ) { [weak self, weak hub] task in
-                guard let self, let hub else { return task.cancel() }
-                let time = hub.clock().rfc3339
-                for socket in self.contents.sockets.values { socket.heartbeatIfDue(time: time) }
-            }
-            let pause = TimeAmount.milliseconds(self.limits.accessCheckMilliseconds)
-            self.contents.accessChecks = self.loop.scheduleRepeatedTask(initialDelay: pause, delay: pause) {
-                [weak self, weak hub] task in
-                guard let self, let hub else { return task.cancel() }
-                let now = hub.clock()
-                for socket in self.contents.sockets.values { socket.checkAccess(at: now) }
-            }
-        }
-    }
-
     // MARK: Sockets, on the loop
 
-    func add(_ socket: SocketHandler) { contents.sockets[ObjectIdentifier(socket)] = socket }
+    func add(_ socket: SocketHandler) {
+        contents.sockets[ObjectIdentifier(socket)] = socket
+        if contents.timers.isEmpty { startTimers(socket.hub) }
+    }
+
+    /// They run until there is no socket, so that they do not wake an idle node.
+    private func startTimers(_ hub: Hub) {
+        let heartbeats = loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) {
+            [weak self, weak hub] task in
+            guard let self, let hub else { return task.cancel() }
+            guard !contents.sockets.isEmpty else { return stopTimers() }
+            let time = hub.clock().rfc3339
+            for socket in contents.sockets.values { socket.heartbeatIfDue(time: time) }
+        }
+        let pause = TimeAmount.milliseconds(limits.accessCheckMilliseconds)
+        let accessChecks = loop.scheduleRepeatedTask(initialDelay: pause, delay: pause) { [weak self, weak hub] task in
+            guard let self, let hub else { return task.cancel() }
+            let now = hub.clock()
+            for socket in contents.sockets.values { socket.checkAccess(at: now) }
+        }
+        contents.timers = [heartbeats, accessChecks]
+    }
+
+    private func stopTimers() {
+        for timer in contents.timers { timer.cancel() }
+        contents.timers = []
+    }
 
     func remove(_ socket: SocketHandler, channels: some Sequence<EventChannel>) {
         let id = ObjectIdentifier(socket)

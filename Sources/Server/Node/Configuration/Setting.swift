@@ -70,7 +70,7 @@ public struct Setting: Sendable {
             meaning: "Disable TLS between members. For tests on loopback only."),
         Setting(
             key: "cluster.heartbeat_milliseconds", kind: .integer(5...5000), standard: "50",
-            meaning: "Raft heartbeat interval."),
+            meaning: "Raft heartbeat interval. An idle leader may add up to 100 ms."),
         Setting(
             key: "cluster.election_milliseconds", kind: .integer(50...60000), standard: "500",
             meaning: "Raft election timeout."),

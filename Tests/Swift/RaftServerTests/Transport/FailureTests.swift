@@ -170,6 +170,7 @@ struct FailureTests {
     @Test("a peer that stops talking without closing is found by its silence, on either side")
     func halfOpen() async throws {
         var limits = TestNode.patient
+        limits.pingInterval = .milliseconds(100)
         limits.silenceLimit = .milliseconds(300)
         let node = TestNode(1, limits: limits)
         try await withNodes(node) {
@@ -184,6 +185,7 @@ struct FailureTests {
     @Test("a stopped process is found by its silence, and linked again when it goes on")
     func stoppedProcess() async throws {
         var limits = TestNode.patient
+        limits.pingInterval = .milliseconds(100)
         limits.silenceLimit = .milliseconds(300)
         let survivor = TestNode(1, limits: limits)
         try await withNodes(survivor) {
