@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 from pathlib import Path
@@ -16,8 +17,8 @@ def test_the_demo_survives_its_worker_and_the_leader_and_runs_only_once():
         data = ["--data", f"{directory}/cluster"]
         command = [PROJECT / "cluster/up", "--amas", os.environ["TEST_AMAS"], "--port", str(free_port_range()), *data]
 
-        def up():
-            result = subprocess.run(command, capture_output=True, text=True, check=False)
+        def up(*flags):
+            result = subprocess.run([*command, *flags], capture_output=True, text=True, check=False)
             assert result.returncode == 0, result.stderr
             return result.stderr
 
@@ -30,5 +31,8 @@ def test_the_demo_survives_its_worker_and_the_leader_and_runs_only_once():
             again = up()
             assert "killed" not in again
             assert "Next steps" in again
+            assert "earlier binary" not in again
+            rebuilt = shutil.copy(os.environ["TEST_AMAS"], directory)
+            assert "still on an earlier binary: node1 node2 node3." in up("--amas", rebuilt)
         finally:
             execute(PROJECT / "cluster/down", "--purge", *data)
