@@ -63,6 +63,12 @@ extension Raft {
             leader = nil
             return
         }
+        // A node whose disk is stalled can win pre-votes but no election. Each campaign would only raise its term, and
+        // the others restart their election timers when they learn of that term (P13).
+        if isOwnVoteUnwritten {
+            leader = nil
+            return resetElectionDeadline()
+        }
         // Under suspicion the stagger has let the others go first.
         if timeoutsLeftToOthers > 0, suspicion == nil, !log.membership.isQuorum({ $0 == id }) {
             mark(.electionLeftToHigherPriority)

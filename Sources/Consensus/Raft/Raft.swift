@@ -180,6 +180,9 @@ public struct Raft: Hashable, Sendable {
         promises.append(Message(from: id, to: peer, term: hardState.term, body: body))
     }
 
+    /// Whether the vote of this node's last campaign still waits for the disk, even if that campaign is over.
+    var isOwnVoteUnwritten: Bool { waiting.contains { $0.message.to == id } }
+
     mutating func append(_ entry: Entry) {
         log.append(entry)
         appended.append(entry)
