@@ -4,6 +4,8 @@ import Testing
 
 @testable import Providers
 
+/// These tests compute for seconds, which on the concurrency pool would make other tests' requests time out.
+@MainActor
 @Suite("A stream adds up to the whole response")
 struct StreamEquivalenceTests {
     @Test("for random responses, split anywhere", arguments: Dialect.allCases)

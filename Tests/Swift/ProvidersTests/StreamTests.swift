@@ -5,6 +5,8 @@ import Testing
 
 @testable import Providers
 
+/// These tests compute for seconds, which on the concurrency pool would make other tests' requests time out.
+@MainActor
 @Suite("Streams, whatever the bytes")
 struct StreamTests {
     private func messages(_ text: String, _ framing: StreamFraming = .events, limitBytes: Int = 100) throws -> [String]

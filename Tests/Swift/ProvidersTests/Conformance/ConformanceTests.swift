@@ -6,11 +6,13 @@ import Yams
 @testable import Providers
 
 /// `Conformance/Files`: one for each provider of the shipped catalogue.
+/// These tests compute for seconds, which on the concurrency pool would make other tests' requests time out.
+@MainActor
 @Suite("Conformance with each vendor")
 struct ConformanceTests {
     static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Files")
     static let rewrites = ProcessInfo.processInfo.environment["AMAS_REWRITE"] == "1"
-    static let names = catalogue.compactMap(\.id)
+    nonisolated static let names = catalogue.compactMap(\.id)
 
     static func file(_ name: String) throws -> ConformanceFile {
         let data = try Data(contentsOf: folder.appending(path: "\(name).txt"))
