@@ -308,3 +308,36 @@ def test_a_checkpoint_that_outlives_a_failed_outer_one_keeps_its_items(run_in_me
 
     task = run_in_memory(agent)
     assert (task.error, sorted(task.stream.values())) == (None, ["a", "b"])
+
+
+@pytest.mark.parametrize("emits_in_branches", [False, True])
+def test_items_before_an_approval_are_not_taken_for_those_of_another_checkpoint(
+    memory, run_in_memory, emits_in_branches
+):
+    """The lease ends before the checkpoint's name is reserved, and the replay gives that name to another branch."""
+
+    def emit(ctx, item):
+        if not emits_in_branches:
+            return ctx.emit(item)
+        with ThreadPoolExecutor(1) as pool:
+            pool.submit(lambda: ctx.emit(item)).result()
+
+    def ask(ctx):
+        emit(ctx, "question")
+        try:
+            ctx.request_approval("go")
+        finally:
+            if ctx.attempt == 1:
+                ctx._attempt.stream.outbox.flush()
+                memory.expire(ctx.api_key)
+
+    def report(ctx):
+        emit(ctx, "report")
+
+    def agent(ctx):
+        functions = [ask] if ctx.attempt == 1 else [report, ask]
+        with ThreadPoolExecutor(1) as pool:
+            list(pool.map(lambda function: ctx.step("work", function, ctx), functions))
+
+    task = run_in_memory(agent)
+    assert (task.error, task.stream.values()) == (None, ["report", "question"])

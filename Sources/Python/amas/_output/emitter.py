@@ -175,15 +175,24 @@ class Emitter:
             if segment and segment.last_emitted < branch.started:
                 self.close_part(branch.parent)
             branch = branch.parent
-        if is_approval:
-            self._end_before(call, self.outbox, is_wait=True)
+        if is_approval and not call.is_inside_unreserved:
+            self._end_before(call, self.outbox, [], is_wait=True)
+
+    def end_before_request(self, call: Call, record: str) -> None:
+        """Ends the parts before an approval request that suspends the attempt. The caller holds the lock.
+
+        A part's name depends on that of its checkpoint, which a replay may give to another call unless it is reserved.
+        The parts of such a checkpoint are therefore kept only with `record`, which is stored after the reservation.
+        """
+        if self.outbox:
+            self._end_before(call, self.outbox, [record] if call.is_inside_unreserved else [], is_wait=True)
 
     def _items_before(self, call: Call, is_wait: bool) -> Outbox | None:
         """Ends the parts that a replay would no longer emit once this call is stored. They must be committed first."""
         with self._attempt.lease.lock:
             self.kept.note_progress(call.branch)
             if outbox := self.outbox:
-                self._end_before(call, outbox, is_wait)
+                self._end_before(call, outbox, [] if is_wait else [call.name], is_wait)
         if outbox:
             self._attempt.observer.report()
         return outbox
@@ -346,7 +355,8 @@ class Emitter:
             branch.level.has_callback_parts = True
             self.close_part(branch)
 
-    def _end_before(self, call: Call, outbox: Outbox, is_wait: bool) -> None:
+    def _end_before(self, call: Call, outbox: Outbox, required: list[str], is_wait: bool) -> None:
+        """The parts in the call's own level are kept only if the checkpoints in `required` are stored."""
         followers = {each.branch.level: each for each in (call, *call.branch.enclosing_calls())}
         remaining = []
         running = self._attempt.running
@@ -359,7 +369,7 @@ class Emitter:
             if owner is call:
                 self._end(segment, outbox, [call.name], is_replayed=False)
             elif follower and self._precedes(segment, follower, is_wait):
-                own = [call.name] if follower is call and not is_wait else []
+                own = required if follower is call else []
                 if level.call and not level.is_open:
                     # The branch has outlived its checkpoint's function, so it shares the fate of that outcome.
                     own = [level.call.name]
@@ -369,7 +379,7 @@ class Emitter:
                 remaining.append(segment)
         self._segments = remaining
         for fork in call.finished_forks:
-            self._complete_fork(fork, call, outbox, is_wait)
+            self._complete_fork(fork, call, outbox, required)
 
     def _end_if_late(self, segment: _Segment, outbox: Outbox, running: Call | None = None) -> bool:
         """Keeps what a branch or a callback has emitted after its checkpoint was stored.
@@ -388,14 +398,14 @@ class Emitter:
             is_emitting = self._current.get(segment.branch) is segment
             self._attempt.observer.note_overlap(segment.branch, call, outbox, is_emitting)
 
-    def _complete_fork(self, fork: Fork, call: Call, outbox: Outbox, is_wait: bool) -> None:
+    def _complete_fork(self, fork: Fork, call: Call, outbox: Outbox, required: list[str]) -> None:
         """Records that the stream has all the items of the branches that have finished before this call."""
         if any(segment.branch.fork is fork for segment in self._segments):
             return
         if note := self.kept.completion(call.branch.level, fork):
             part = Part(self._attempt.lease, note, 0)
             self.kept.add(part.name, note)
-            outbox.end(part, [] if is_wait else [call.name], note)
+            outbox.end(part, required, note)
 
     def _precedes(self, segment: _Segment, call: Call, is_wait: bool) -> bool:
         # An exception may have cut the segment short, and may yet end the attempt.

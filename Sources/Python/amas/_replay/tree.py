@@ -515,6 +515,12 @@ class Call:
         return bool(self.branch.level.call) and any(outer.options.retry for outer in self.branch.enclosing_calls())
 
     @property
+    def is_inside_unreserved(self) -> bool:
+        """Whether a replay could give the name of its enclosing checkpoint to another call."""
+        outer = self.branch.level.call
+        return bool(outer and outer.needs_reservation)
+
+    @property
     def is_read_only(self) -> bool:
         return self.options.read_only or self.recorded_as.is_read_only
 

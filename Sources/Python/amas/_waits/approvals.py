@@ -72,6 +72,7 @@ def request(
     with attempt.lease.lock:
         if attempt.suspension is None:
             attempt.before_completion = functools.partial(_record_owner, attempt, steps.store, call)
+            attempt.stream.end_before_request(call, APPROVAL_PREFIX + call.name)
         attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details, **terms}})
 
 
@@ -113,6 +114,7 @@ def _name(attempt: Attempt, call: Call) -> None:
 
 def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     """Without this, the first branch to request that name in the replay would get the approval."""
+    keeps_items = call.is_inside_unreserved and attempt.stream.outbox
     store.prepare(call)
     name = APPROVAL_PREFIX + call.name
     # After a cancellation, the record also shows that the enclosing checkpoint has begun.
@@ -122,6 +124,6 @@ def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     notes = call.identity.notes
     # With a version, a replay compares the subject, and the request's time bounds its wait for a timeout before it.
     has_notes = notes.is_unwinding or notes.is_out_of_order or notes.version or notes.inputs
-    if (is_needed or has_notes) and not call.entry and len(name.encode()) <= NAME_BYTES:
+    if (is_needed or has_notes or keeps_items) and not call.entry and len(name.encode()) <= NAME_BYTES:
         fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
         attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")
