@@ -70,6 +70,23 @@ def test_the_winner_keeps_its_type_and_a_replay_runs_no_contestant(start):
     assert (run.result(), calls) == (2030, [1])
 
 
+def test_a_race_does_not_change_how_other_calls_of_its_name_are_matched(start):
+    class Mailer:
+        def __init__(self, connection):
+            self.connection = connection
+
+        def send(self, text):
+            return text
+
+    def agent(ctx):
+        sent = ctx.step("send", Mailer(connection=ctx.attempt).send, "hello")
+        winner = ctx.race("send", {"only": int})
+        ctx.delay(3_600)
+        return [sent, winner.key, ctx.attempt]
+
+    assert start(agent).result() == ["hello", "only", 2]
+
+
 def test_the_error_of_the_first_contestant_is_the_outcome(start):
     def agent(ctx):
         try:

@@ -57,6 +57,13 @@ class Opaque:
     """The attributes of a subclass are left out of fingerprints."""
 
 
+class Implementation(Opaque):
+    """Runs one of the package's own checkpoints. Unlike a user's object, it is no variable of a call to its method.
+
+    Calls of one name are compared variable by variable, so it would make the state of a user's object look identifying.
+    """
+
+
 class Reading(NamedTuple):
     digests: Fingerprint
     # Whether the call has any data that could distinguish it from another call of its function.
@@ -139,7 +146,7 @@ class _Reader:
             self._read_variable(kwargs[name], PLAIN)
         if isinstance(function, types.FunctionType):
             self._read_closure(function)
-        elif not isinstance(owner := getattr(function, "__self__", function), types.ModuleType | None):
+        elif not isinstance(owner := getattr(function, "__self__", function), types.ModuleType | Implementation | None):
             self._read_variable(owner, CAPTURED)
 
     def _read_closure(self, function: types.FunctionType) -> None:

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from .._checkpoints.activity import ThreadWork
 from .._checkpoints.attempt import Attempt
 from .._checkpoints.scopes import Scope
-from .._digests.fingerprint import Opaque
+from .._digests.fingerprint import Implementation
 from .._replay.current import Inside
 from .._replay.tree import Branch, LostRace
 from .._values import conversion
@@ -42,7 +42,7 @@ class _Ending(NamedTuple):
     error: BaseException | None
 
 
-class Race(Opaque):
+class Race(Implementation):
     """Its stored value has the winner's `key` and `value`, and `typed` if that value is no plain JSON."""
 
     def __init__(
