@@ -84,10 +84,12 @@ class Work:
 
 
 class World:
-    """The receiver of one task's effects. At its `stop_at`-th point, it interrupts the agent."""
+    """The receiver of one task's effects. It interrupts the agent at the point with the number or name `stop_at`."""
 
     def __init__(self, expire, fault=None, stop_at=None):
         self.points = 0
+        # The losers of a race pass a varying number of points, so only a name is sure to select a later one.
+        self.point_names = set()
         # The successful effects by idempotency key, and how often each was sent.
         self.applied = {}
         self.sent = Counter()
@@ -104,10 +106,13 @@ class World:
         # By label, the winner of a race and the first attempt that has seen it.
         self._winners = {}
 
-    def point(self, ctx):
+    def point(self, ctx, name=None):
         with self._lock:
             self.points += 1
             is_due = self.points == self._stop_at
+            if name and name not in self.point_names:
+                self.point_names.add(name)
+                is_due |= name == self._stop_at
         if is_due and self._fault == "crash":
             self._expire(ctx.api_key)
         elif is_due:
@@ -135,7 +140,7 @@ class World:
         try:
             self.point(ctx)
             self._mailed[ctx.idempotency_key] = f"{label}:sent"
-            self.point(ctx)
+            self.point(ctx, f"after {label}")
         except amas.RetryLater:
             self._started.discard(label)
             raise

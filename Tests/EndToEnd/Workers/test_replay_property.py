@@ -71,7 +71,8 @@ def check_program(program, style, faults, serve, run, expire, emitted=lambda tas
 
     reference, expected = outcome()
     assert set(reference.sent.values()) <= {1}, f"a suspension repeated an effect of {program}"
-    interruptions = [(fault, point) for fault in faults for point in range(1, reference.points + 1)]
+    points = [*range(1, reference.points + 1), *sorted(reference.point_names)]
+    interruptions = [(fault, point) for fault in faults for point in points]
     with ThreadPoolExecutor(PARALLEL_RUNS) as pool:
         for interruption, (_, found) in zip(interruptions, pool.map(lambda x: outcome(*x), interruptions), strict=True):
             assert found == expected, f"{interruption} in {program}"
