@@ -3,10 +3,12 @@
 import asyncio
 import contextlib
 import datetime
+import importlib
 import json
 import os
 import socket
 import subprocess
+import sys
 import time
 
 import agents
@@ -232,6 +234,21 @@ def test_a_test_warns_of_effects_outside_of_checkpoints(tmp_path, recwarn):
         environment.submit("agent").result()
     messages = " ".join(str(each.message) for each in recwarn)
     assert all(effect in messages for effect in ("writes the file", "starts a process", "connects to 127.0.0.1"))
+
+
+@pytest.mark.filterwarnings("error::amas.testing.OutsideEffectWarning")
+def test_the_bytecode_of_an_import_is_no_effect_wherever_it_is_cached(tmp_path, monkeypatch):
+    (tmp_path / "imported_late.py").write_text("ANSWER = 42")
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setattr(sys, "pycache_prefix", str(tmp_path / "bytecode"))
+    monkeypatch.setattr(sys, "dont_write_bytecode", False)
+
+    def agent(_):
+        return importlib.import_module("imported_late").ANSWER
+
+    with Environment(agent) as environment:
+        assert environment.submit("agent").result() == 42
+    assert list((tmp_path / "bytecode").rglob("imported_late.*.pyc"))
 
 
 def test_a_dropped_tool_is_a_warning_in_the_journal_and_the_log(recorded, cluster, caplog):

@@ -58,5 +58,6 @@ def _describe(attempt: Attempt, event: str, arguments: tuple[Any, ...]) -> str |
         # The package restores it between checkpoints, and has its own check for the agent's changes.
         return None
     # An import writes its bytecode, and `ctx.download_upload` writes the same bytes each time.
-    is_harmless = name == os.devnull or "__pycache__" in name or os.path.basename(name).startswith(".amas-")
+    is_bytecode = "__pycache__" in name or bool(sys.pycache_prefix and name.startswith(sys.pycache_prefix))
+    is_harmless = name == os.devnull or is_bytecode or os.path.basename(name).startswith(".amas-")
     return None if is_harmless else f"writes the file {name}"
