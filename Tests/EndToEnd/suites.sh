@@ -52,7 +52,7 @@ prepare_suite() {
       local frameworks=(openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[mcp,openai]'
         'fastmcp-slim[server]')
       install_python newest-frameworks --constraint "$project/Tests/EndToEnd/Frameworks/newest-constraints.txt" \
-        pytest "${frameworks[@]}"
+        pytest deepagents "${frameworks[@]}"
       export TEST_NEWEST_FRAMEWORKS=$python
       add_test_packages "${frameworks[@]}" ag-ui-protocol
       export FASTMCP_CHECK_FOR_UPDATES=off PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS=1

@@ -71,6 +71,8 @@ def test_waiting_tasks_finish_after_upgrades_of_the_package_and_the_frameworks(c
     "files",
     [
         "test_openai_agents.py test_pydantic_ai.py test_steering.py",
+        # Only that environment has deepagents.
+        "test_workspaces.py -k deep",
         pytest.param(
             "test_conformance.py test_langgraph.py test_run_state.py test_cancelled_runs.py test_changed_code.py",
             marks=pytest.mark.slow,

@@ -84,7 +84,7 @@ def deep_graph(ctx, root):
 
 
 def deep_writer(root):
-    pytest.importorskip("deepagents")
+    pytest.importorskip("deepagents", reason="test_upgrades.py runs it with the newest frameworks")
     langgraph_adapter.install()
     return lambda ctx: deep_graph(ctx, root).invoke({"messages": "Write."})["messages"][-1].content.split()[:2]
 
