@@ -3,8 +3,10 @@
 A lookup returns a new value each time it runs, so the world sees two values for a label if one was used and then lost.
 """
 
+import contextlib
 import json
 import random
+import threading
 import time
 import uuid
 from collections import defaultdict
@@ -19,6 +21,8 @@ LOOKUP = amas.Checkpoint("lookup", read_only=True)
 LOOKUPS = 3
 USES = ["effect", "item", "child", "nothing"]
 COMMIT_SECONDS = 0.003
+# As `stop_at`, it holds back the commit of the last lookup, and loses it in a crash.
+LAST_LOOKUP = "last lookup"
 
 
 def stored_values(task):
@@ -30,6 +34,8 @@ class SlowTransport(MemoryTransport):
         super().__init__(cluster)
         # A replay discards such an item, but a reader may have seen it.
         self.early_items = []
+        # No flush starts while an agent holds it.
+        self.pause = threading.Lock()
 
     def _emit(self, write):
         if task := self.cluster.leases.get(write["lease"]):
@@ -38,6 +44,8 @@ class SlowTransport(MemoryTransport):
         return super()._emit(write)
 
     def _flush(self, request):
+        with self.pause:
+            pass
         time.sleep(COMMIT_SECONDS)
         return super()._flush(request)
 
@@ -54,12 +62,21 @@ class LookupWorld(World):
         """The cluster gets any prefix of the uncommitted writes."""
         lease = attempt_of(current_branch()).lease
         writes = lease.backlog.uncommitted()
-        kept = random.randint(0, len(writes))
+        kept = 0 if self._stop_at == LAST_LOOKUP else random.randint(0, len(writes))
         with self._memory.changed:
             for write in writes[:kept]:
                 lease.transport._result_of("checkpoint", json.loads(write.body))
             self._memory.expire(token)
         self.lost_writes += len(writes) - kept
+
+    @contextlib.contextmanager
+    def around_last_lookup(self, ctx):
+        if self._stop_at != LAST_LOOKUP or self.lost_writes:
+            yield
+            return
+        with attempt_of(current_branch()).lease.transport.pause:
+            yield
+            self._kill(ctx.api_key)
 
     def use(self, task, label, values):
         with self._memory.changed:
@@ -98,7 +115,10 @@ class ThreadedLookups(ThreadedAgent):
         return values
 
     def run_all(self, program):
-        return [self.run(program, "", "start"), self.look_up("result")]
+        value, results = self.run(program, "", "start"), self.look_up("result")
+        with self.world.around_last_lookup(self.ctx):
+            results.append(self.ctx.step(LOOKUP, look_up, "result"))
+        return [value, results]
 
     def run(self, node, scope, previous):
         label = f"{scope}.{node[1]}"
@@ -123,7 +143,10 @@ class AsyncLookups(AsyncAgent):
         return values
 
     async def run_all(self, program):
-        return [await self.run(program, "", "start"), await self.look_up("result")]
+        value, results = await self.run(program, "", "start"), await self.look_up("result")
+        with self.world.around_last_lookup(self.ctx):
+            results.append(await self.ctx.astep(LOOKUP, look_up, "result"))
+        return [value, results]
 
     async def run(self, node, scope, previous):
         label = f"{scope}.{node[1]}"

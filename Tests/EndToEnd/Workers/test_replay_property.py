@@ -6,6 +6,7 @@ TEST_SEEDS=FIRST:END chooses other seeds.
 """
 
 import functools
+import math
 import os
 import random
 import time
@@ -13,10 +14,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from amas._checkpoints import divergence
+from amas._checkpoints import divergence, store
 from generated_agents import CODE_STYLES, AsyncAgent, ThreadedAgent, World, child_agent, generate, topics_of
 from generated_edits import EDITS, editable, edited, is_inserted_in_checkpoint
-from generated_lookups import AsyncLookups, LookupWorld, SlowTransport, ThreadedLookups
+from generated_lookups import LAST_LOOKUP, AsyncLookups, LookupWorld, SlowTransport, ThreadedLookups
 from harness import eventually, unique
 from support import TIMEOUT, awaited_approval
 
@@ -163,8 +164,11 @@ def test_running_ahead(memory, serve_in_memory, monkeypatch, seed, style, versio
     with ThreadPoolExecutor(PARALLEL_RUNS) as pool:
         for point, found in zip(points, pool.map(outcome, points), strict=True):
             assert found == expected, f"{point} in {program}"
+    # Timing decides whether those crashes have lost a write. This one must, so a slow lookup may not make it wait.
+    monkeypatch.setattr(store, "COSTLY_SECONDS", math.inf)
+    assert outcome(LAST_LOOKUP) == expected
+    assert worlds[LAST_LOOKUP].lost_writes
     assert transport.early_items == []
-    assert not IS_FULL or any(world.lost_writes for world in worlds.values())
     assert [line["message"] for task in memory.tasks for line in task.lines if line.get("divergence")] == []
 
 
