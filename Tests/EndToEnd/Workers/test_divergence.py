@@ -3,12 +3,13 @@
 import asyncio
 import contextlib
 import logging
-from concurrent.futures import ThreadPoolExecutor
+import threading
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import amas
 import pytest
 from amas.testing import Environment
-from support import echo, fail_once
+from support import TIMEOUT, echo, fail_once
 
 pytestmark = pytest.mark.three_nodes
 
@@ -256,6 +257,83 @@ def test_equal_calls_of_a_renamed_task_keep_their_order_or_diverge(deployment, b
     run.send("go", 1)
     assert run.status == status
     assert deployment.has_diverged or run.result() == [[0, 1]]
+
+
+@pytest.mark.parametrize("has_new_call", [False, True])
+def test_reordered_jobs_diverge_before_any_of_them_acts(deployment, monkeypatch, has_new_call):
+    """The first job has the path of the one that has mailed, and the second ends before the others start."""
+    monkeypatch.setattr("amas._checkpoints.steps.MATCH_SECONDS", 0)
+    monkeypatch.setattr("amas._checkpoints.divergence.STALL_SECONDS", 2)
+    has_mailed = threading.Event()
+
+    def send_mail():
+        deployment.effects.append("mail")
+
+    def mail(ctx):
+        try:
+            ctx.step("mail", send_mail)
+        finally:
+            has_mailed.set()
+
+    def charge(ctx):
+        deployment.do(ctx, "charge")
+        assert has_mailed.wait(TIMEOUT)
+
+    def ship(ctx):
+        deployment.do(ctx, "ship")
+
+    def call(job, ctx):
+        job(ctx)
+
+    def agent(ctx):
+        with ThreadPoolExecutor(1) as pool:
+            for job in mail, charge, ship:
+                pool.submit(call, job, ctx)
+        raise amas.NonRetryableError("a bug")
+
+    def reordered(ctx):
+        has_mailed.clear()
+        with ThreadPoolExecutor(3) as pool:
+            pool.submit(call, charge, ctx)
+            pool.submit(call, ship, ctx).result()
+            if has_new_call:
+                wait([pool.submit(deployment.do, ctx, "audit")], 0.2)
+            pool.submit(call, mail, ctx)
+
+    run = deployment.start(agent)
+    assert run.status == "failed"
+    deployment.deploy(reordered, "2")
+    run.resume()
+    assert (deployment.has_diverged, deployment.effects) == (True, ["mail", "charge", "ship"])
+
+
+def test_a_removal_that_one_task_has_gone_beyond_does_not_stop_another(deployment):
+    async def agent(ctx):
+        has_billed = asyncio.Event()
+
+        async def bill():
+            await asyncio.create_task(charge())
+            await asyncio.create_task(deployment.do_async(ctx, "invoice"))
+
+        async def charge():
+            if ctx.version == "1":
+                await deployment.do_async(ctx, "charge")
+
+        async def ship():
+            await has_billed.wait()
+            if ctx.version == "1":
+                raise amas.NonRetryableError("a bug")
+            await deployment.do_async(ctx, "ship")
+
+        billing = asyncio.create_task(bill())
+        billing.add_done_callback(lambda _: has_billed.set())
+        await asyncio.gather(billing, ship())
+
+    run = deployment.start(agent)
+    assert run.status == "failed"
+    deployment.deploy(agent, "2")
+    run.resume()
+    assert (run.error, deployment.effects) == (None, ["charge", "invoice", "ship"])
 
 
 def test_a_job_that_starts_late_in_the_replay_keeps_its_stored_path(deployment):

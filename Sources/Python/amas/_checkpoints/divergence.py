@@ -190,7 +190,7 @@ class Guard:
     def await_other_branches(self) -> Delays:
         """Waits until no branch replays any more, since any of them may turn out to have diverged."""
         stall = Stall(self.path, self._attempt.activity)
-        while self._suspects or (not self._has_stalled and self.is_any_branch_replaying()):
+        while self._suspects or (not self._has_stalled and self._may_replay_more()):
             self._attempt.check()
             if not self._suspects and stall.has_begun and (stall.seconds > STALL_SECONDS or self._is_blocked()):
                 # The others wait for this branch, for example for its place in a pool.
@@ -253,6 +253,14 @@ class Guard:
         """Whether a worker that had a version, and another one, has stored it."""
         identity = stored.identity if stored else None
         return self.is_strict and identity is not None and identity.notes.version not in ("", self.version)
+
+    def _may_replay_more(self) -> bool:
+        """New code can give a path to another branch, so a stored call that looks passed may yet be reached."""
+        is_new_version = self.is_strict and self.path.last_version not in (None, "", self.version)
+        has_other_branches = not self._attempt.activity.is_sequential
+        if is_new_version and has_other_branches and not self.path.is_exhausted and not self._attempt.lease.is_dry:
+            return True
+        return self.is_any_branch_replaying()
 
     def _refuse_doubtful_lambda(self, branch: Branch, passed: float) -> None:
         if not self.is_strict or self.path.is_exhausted:

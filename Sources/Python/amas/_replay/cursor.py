@@ -24,12 +24,14 @@ class Cursor:
     subtree: float = 0
     # Its ancestors, when it started.
     inherited: float = 0
+    # The same without their finished descendants, which it may have run beside in an earlier attempt.
+    at_start: float = 0
     # True once the branch or a finished descendant has passed a call.
     has_advanced: bool = False
 
     def for_child(self) -> "Cursor":
         """A child starts from `own`, because timing decides whether a sibling has finished by then."""
-        return Cursor(own=self.own, joined=self.own, inherited=max(self.joined, self.inherited))
+        return Cursor(own=self.own, joined=self.own, inherited=max(self.joined, self.inherited), at_start=self.own)
 
     def advance(self, sequence: float, is_joined: bool) -> None:
         """`is_joined` is false if a running descendant has passed the sequence."""

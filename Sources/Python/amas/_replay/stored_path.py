@@ -112,13 +112,16 @@ class Survey:
     def _assign(self, name: str, timeline: Timeline, start: Branch) -> None:
         relation = Relation.OWN if timeline.replayed_by or start.timeline == name else Relation.INHERITED
         owner = start
+        # What a finished branch has gone beyond counts as removed, as it did for that branch's own new calls.
+        passed: float = 0
         while owner.is_finished and owner.parent:
             if owner.has_failed and not owner.has_error:
                 # It was cancelled, as the loser of a race is.
                 return
             relation = Relation.FAILED if owner.has_error or relation is Relation.FAILED else Relation.INHERITED
+            passed = max(passed, owner.cursor.joined)
             owner = owner.parent.timeline_owner
-        if any(timeline.after(start.cursor.joined if start.is_finished else 0)):
+        if any(timeline.after(passed)):
             self._owned[owner].append((Relation.RUN if name.startswith(RUN_TIMELINE) else relation, timeline))
         self.is_replaying |= any(not stored.is_unwinding for stored in timeline.after(owner.cursor.joined))
 
@@ -168,7 +171,7 @@ class StoredPath:
 
     def unreached_twins(self, call: Call) -> Iterator[StoredCall]:
         """The stored calls of any branch with the call's name and arguments, which may have been stored beside it."""
-        passed = call.branch.timeline_owner.cursor.inherited if call.branch.path else call.passed
+        passed = call.branch.timeline_owner.cursor.at_start if call.branch.path else call.passed
         for timeline in self._timelines.get(call.identity.prefix, {}).values():
             for stored in timeline.after(passed):
                 identity = stored.identity
