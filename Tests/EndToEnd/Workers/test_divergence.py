@@ -4,10 +4,12 @@ import asyncio
 import contextlib
 import logging
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import amas
 import pytest
+from amas._checkpoints import steps
 from amas.testing import Environment
 from support import TIMEOUT, echo, fail_once
 
@@ -262,7 +264,7 @@ def test_equal_calls_of_a_renamed_task_keep_their_order_or_diverge(deployment, b
 @pytest.mark.parametrize("has_new_call", [False, True])
 def test_reordered_jobs_diverge_before_any_of_them_acts(deployment, monkeypatch, has_new_call):
     """The first job has the path of the one that has mailed, and the second ends before the others start."""
-    monkeypatch.setattr("amas._checkpoints.steps.MATCH_SECONDS", 0)
+    monkeypatch.setattr(steps, "MATCH_SECONDS", 0)
     monkeypatch.setattr("amas._checkpoints.divergence.STALL_SECONDS", 2)
     has_mailed = threading.Event()
 
@@ -305,6 +307,35 @@ def test_reordered_jobs_diverge_before_any_of_them_acts(deployment, monkeypatch,
     deployment.deploy(reordered, "2")
     run.resume()
     assert (deployment.has_diverged, deployment.effects) == (True, ["mail", "charge", "ship"])
+
+
+def test_no_job_acts_while_the_last_stored_call_is_being_refused(deployment, monkeypatch):
+    check_match = steps.check_match
+
+    def check_slowly(attempt, call):
+        time.sleep(0.3)
+        check_match(attempt, call)
+
+    def charge(ctx):
+        if ctx.version == "1":
+            ctx.step("charge", lambda: deployment.effects.append("card"))
+            raise amas.NonRetryableError("a bug")
+        time.sleep(0.1)
+        ctx.step("charge", lambda: deployment.effects.append("bank"))
+
+    def agent(ctx):
+        with ThreadPoolExecutor(2) as pool:
+            charging = pool.submit(charge, ctx)
+            if ctx.version == "2":
+                pool.submit(deployment.do, ctx, "audit")
+            charging.result()
+
+    run = deployment.start(agent)
+    assert run.status == "failed"
+    monkeypatch.setattr(steps, "check_match", check_slowly)
+    deployment.deploy(agent, "2")
+    run.resume()
+    assert (deployment.has_diverged, deployment.effects) == (True, ["card"])
 
 
 def test_a_removal_that_one_task_has_gone_beyond_does_not_stop_another(deployment):

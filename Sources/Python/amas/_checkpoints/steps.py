@@ -83,9 +83,15 @@ class Steps:
                     self._match_by_key(call)
             except AmbiguousCall as error:
                 self._attempt.suspend(self._attempt.guard.mismatch(error))
-            self._attempt.guard.path.reach(call)
+            self._reach(call)
         if problem := self._attempt.untracked.check(call):
             self._attempt.suspend(problem)
+
+    def _reach(self, call: Call) -> None:
+        """The caller holds the lock, so a new call that has waited for this one cannot start before a refusal."""
+        self._attempt.guard.path.reach(call)
+        if call.entry:
+            check_match(self._attempt, call)
 
     def _match_by_key(self, call: Call) -> None:
         names = self._attempt.history.checkpoints
@@ -175,7 +181,7 @@ class Steps:
                     if matcher := call.branch.level.checkpoints:
                         call.follows_new_work = self._attempt.guard.follows_new_work(call)
                         matcher.resolve(call, may_wait)
-                    self._attempt.guard.path.reach(call)
+                    self._reach(call)
             except AmbiguousCall as error:
                 self._attempt.suspend(self._attempt.guard.mismatch(error))
             if not call.name:
@@ -185,6 +191,7 @@ class Steps:
         call.branch.waiting = None
         if call.entry:
             call.identity = call.identity._replace(ticket=_ticket(call.entry))
+            # An async call may have begun earlier, when the calls after it still confirmed its place.
             check_match(self._attempt, call)
             if call.is_matched_by_name and call.entry.identity and (dry_replay := self._attempt.dry_replay):
                 changed = difference(call, call.entry.identity)
